@@ -1,9 +1,11 @@
 package io.daybook.ledger;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.metrics.Metrics;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -29,6 +31,22 @@ public interface LedgerClient extends AutoCloseable {
      * @throws IllegalArgumentException if the ensemble has more than 64 bookies
      */
     CompletableFuture<LedgerWriter> create(LedgerOptions options);
+
+    /**
+     * Creates a ledger with an id that the application chooses. The future fails with {@link LedgerException.IdInUse} if a
+     * ledger has that id, or had it within the last seven days, and otherwise as that of {@link #create(LedgerOptions)}.
+     *
+     * @param ledger the id, below 2^59; the flat and the legacy hierarchical layout allow at most ten digits
+     * @param options the replication, password and writer mode, such as {@link LedgerOptions#ORDERED}
+     * @return a future of the writer
+     * @throws IllegalArgumentException if the layout cannot store the id, or the ensemble has more than 64 bookies
+     */
+    default CompletableFuture<LedgerWriter> create(LedgerId ledger, LedgerOptions options) {
+        return CompletableFuture.failedFuture(new LedgerException.MetadataFailed(
+                LedgerException.Outcome.NOT_APPLIED,
+                "this LedgerClient implementation cannot create a ledger with a chosen id",
+                null));
+    }
 
     /**
      * Opens a ledger for reading without fencing its writer. The reader can read up to the last add confirmed (LAC) and
@@ -129,6 +147,37 @@ public interface LedgerClient extends AutoCloseable {
 
     /** Lists the ids of all ledgers in ascending order. The future fails instead of returning a partial list. */
     CompletableFuture<List<LedgerId>> list();
+
+    /**
+     * Lists one page of ledger ids in ascending order. Continue after the last id of a page until a page is empty.
+     *
+     * @param first the smallest id to return
+     * @return a future of the next ids, at most 10,000 in the hierarchical layouts; empty if there is none from {@code first} on
+     */
+    default CompletableFuture<List<LedgerId>> listFrom(LedgerId first) {
+        return list().thenApply(all ->
+                all.stream().filter(id -> id.value() >= first.value()).toList());
+    }
+
+    /**
+     * Returns the ids of all ledgers in ascending order. An iterator holds one {@linkplain #listFrom page} at a time, and
+     * blocks while it fetches the next, so do not use it on an I/O thread. It throws a {@link LedgerException} if a page
+     * cannot be read. Ledgers that are created or deleted meanwhile may or may not be included.
+     */
+    default Iterable<LedgerId> ledgers() {
+        return () -> new LedgerIterator(this);
+    }
+
+    /**
+     * Counts the bookies that have joined the cluster and were not decommissioned, including those that are down.
+     * Completes with an empty value if there are none, or if this client cannot count them.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<OptionalInt> clusterSize() {
+        return CompletableFuture.completedFuture(OptionalInt.empty());
+    }
 
     /**
      * Returns this client's metrics, which are described in docs/metrics.md. They include

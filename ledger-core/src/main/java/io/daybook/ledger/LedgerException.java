@@ -150,6 +150,15 @@ public abstract sealed class LedgerException extends DaybookException {
         }
     }
 
+    /** A ledger with the chosen id exists, or has been deleted recently. */
+    public static final class IdInUse extends LedgerException {
+        private static final long serialVersionUID = 1;
+
+        public IdInUse(String message) {
+            super(Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
+        }
+    }
+
     /** An append used an explicit entry id that was used before. The writer remains usable. */
     public static final class DuplicateEntry extends LedgerException {
         private static final long serialVersionUID = 1;

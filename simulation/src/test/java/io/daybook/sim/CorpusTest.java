@@ -63,8 +63,11 @@ final class CorpusTest {
     void shrinksFailingRunToRelevantDecisions() {
         Scenario planted = SimRunner.scenario("takeover!FENCE_IN_MEMORY");
         long seed = 1;
-        while (planted.run(seed, WITHOUT_TRACE).passed()) {
-            assertThat(++seed).as("seeds tried without finding the bug").isLessThan(2_000);
+        // The bug needs about five decisions, so a shorter run could not shrink that far.
+        for (ScenarioResult run = planted.run(seed, WITHOUT_TRACE);
+                run.passed() || run.decisions().size() < 30;
+                run = planted.run(seed, WITHOUT_TRACE)) {
+            assertThat(++seed).as("seeds tried without finding the bug").isLessThan(5_000);
         }
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         new SimRunner(SystemClock.INSTANCE, new PrintStream(written, true, StandardCharsets.UTF_8))

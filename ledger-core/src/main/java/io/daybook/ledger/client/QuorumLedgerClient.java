@@ -21,6 +21,7 @@ import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.NewLedger;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.placement.FullDiskAdvice;
@@ -38,9 +39,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -100,6 +103,26 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerWriter> create(LedgerOptions options) {
+        return create(options, metadata::create);
+    }
+
+    @Override
+    public CompletableFuture<LedgerWriter> create(LedgerId ledger, LedgerOptions options) {
+        metadata.checkStorable(Objects.requireNonNull(ledger, "the ledger id must not be null"));
+        return create(
+                options,
+                (initial, loop) -> metadata.create(ledger, initial, loop).thenApply(created -> {
+                    if (created == null) {
+                        throw new LedgerException.IdInUse(
+                                "no ledger was created: ledger %s exists or has been deleted; choose another id"
+                                        .formatted(ledger));
+                    }
+                    return created;
+                }));
+    }
+
+    private CompletableFuture<LedgerWriter> create(
+            LedgerOptions options, BiFunction<LedgerMetadata, Loop, Promise<NewLedger>> store) {
         Objects.requireNonNull(options, "options must not be null; use LedgerOptions.ORDERED or LedgerOptions.DEFAULT");
         Check.argument(
                 options.replication().ensemble() <= Ensemble.SLOTS_MAX,
@@ -136,7 +159,7 @@ final class QuorumLedgerClient implements LedgerClient {
                     first.clock().millis(),
                     0,
                     options.custom());
-            Futures.whenDone(metadata.create(initial, first), first, (created, failure) -> {
+            Futures.whenDone(store.apply(initial, first), first, (created, failure) -> {
                 if (created == null) {
                     result.completeExceptionally(asLedgerException("no ledger was created", failure));
                     return;
@@ -236,6 +259,31 @@ final class QuorumLedgerClient implements LedgerClient {
                     "the ledgers could not be listed",
                     result);
         });
+    }
+
+    @Override
+    public CompletableFuture<List<LedgerId>> listFrom(LedgerId first) {
+        Objects.requireNonNull(first, "the first id must not be null");
+        return runOn(
+                loops.all().get(0),
+                (clientLoop, result) -> forward(
+                        metadata.listFrom(first, clientLoop.loop())
+                                .thenApply(ids -> Arrays.stream(ids)
+                                        .mapToObj(LedgerId::new)
+                                        .toList()),
+                        "the ledgers could not be listed",
+                        result));
+    }
+
+    @Override
+    public CompletableFuture<OptionalInt> clusterSize() {
+        return runOn(
+                loops.all().get(0),
+                (clientLoop, result) -> forward(
+                        registry.all(clientLoop.loop())
+                                .thenApply(all -> all.isEmpty() ? OptionalInt.empty() : OptionalInt.of(all.size())),
+                        "the bookies could not be listed",
+                        result));
     }
 
     /**

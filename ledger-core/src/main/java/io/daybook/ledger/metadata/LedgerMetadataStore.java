@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.error.Check;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -29,6 +30,9 @@ public final class LedgerMetadataStore {
     private static final int PARENT_ATTEMPTS_MAX = 16;
     // A creation is repeated if an application has already chosen the generated id.
     private static final int ID_ATTEMPTS_MAX = 64;
+
+    // After a metadata restore, generated ids continue above the highest id in use, and must keep at most 18 digits.
+    private static final long CHOSEN_ID_LIMIT = 1L << 59;
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -217,7 +221,27 @@ public final class LedgerMetadataStore {
      * not be included. The call fails rather than return an incomplete list.
      */
     public Promise<long[]> list(Loop loop) {
-        return Async.on(loop, new LedgerListing(store, layout, loop)::ids).recover(Exception.class, failure -> {
+        return listed(Async.on(loop, new LedgerListing(store, layout, loop)::ids));
+    }
+
+    /** Lists some of the ids from {@code first} on in ascending order, without skipping any. */
+    public Promise<long[]> listFrom(LedgerId first, Loop loop) {
+        return listed(Async.on(loop, new LedgerPage(store, layout, first.value(), loop)::ids));
+    }
+
+    /** Throws IllegalArgumentException if an application may not choose {@code id}. */
+    public void checkStorable(LedgerId id) {
+        Check.argument(id.value() < CHOSEN_ID_LIMIT, "ledger id %s is too large; choose one below 2^59", id);
+        boolean longIds = layout.tree() == LedgerTree.HIERARCHICAL || layout.tree() == LedgerTree.LONG_HIERARCHICAL;
+        Check.argument(
+                longIds || Long.toString(id.value()).length() <= 10,
+                "ledger id %s has more than the ten digits that the %s layout allows",
+                id,
+                layout.tree().uriName());
+    }
+
+    private Promise<long[]> listed(Promise<long[]> ids) {
+        return ids.recover(Exception.class, failure -> {
             throw new MetadataFailed(
                     Outcome.NOT_APPLIED,
                     "the ledgers below %s could not be listed: %s".formatted(layout.root(), failure.getMessage()),
@@ -231,21 +255,26 @@ public final class LedgerMetadataStore {
     }
 
     private Promise<NewLedger> createWithNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
-        // A generated id has never been used, so there is no need to look for a tombstone.
+        // An application may have chosen the generated id before, and may have deleted that ledger.
         return ids.next(loop)
-                .thenCompose(id -> createWithId(id, metadata, loop))
-                .thenCompose(created -> {
+                .thenCompose(id -> create(id, metadata, loop).thenCompose(created -> {
                     if (created != null) {
                         return loop.completed(created);
                     }
                     return attemptsLeft > 1
-                            ? createWithNextId(metadata, attemptsLeft - 1, loop)
+                            ? skipChosenIds(id, attemptsLeft, loop)
+                                    .thenCompose(skipped -> createWithNextId(metadata, attemptsLeft - 1, loop))
                             : loop.failed(new MetadataFailed(
                                     Outcome.NOT_APPLIED,
                                     "no ledger was created below %s: %d ids in a row were taken; try again"
                                             .formatted(layout.root(), ID_ATTEMPTS_MAX),
                                     null));
-                });
+                }));
+    }
+
+    /** Leaves a long run of ids that an application has chosen, instead of trying each of them. */
+    private Promise<?> skipChosenIds(LedgerId taken, int attemptsLeft, Loop loop) {
+        return attemptsLeft == ID_ATTEMPTS_MAX / 2 ? ids.advancePast(taken.value(), loop) : loop.completed(null);
     }
 
     private Promise<@Nullable NewLedger> createWithParents(

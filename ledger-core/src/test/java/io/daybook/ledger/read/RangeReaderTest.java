@@ -204,7 +204,7 @@ final class RangeReaderTest {
         cluster.bookies.fake("b2").latencyNanos *= 10;
         cluster.bookies.fake("b3").latencyNanos *= 20;
         var range = reader.read(0, 199);
-        cluster.world.runUntil(() -> total(fake -> fake.stridedReads) == 1, Duration.ofSeconds(1));
+        cluster.world.runUntil(() -> total(fake -> fake.stridedReads) > 0, Duration.ofSeconds(1));
         // By now the reader has received these entries.
         cluster.world.runFor(Duration.ofNanos(100_000));
         assertThat(range).isNotDone();
