@@ -79,6 +79,7 @@
               <artifact>io.daybook:daybook-stream-api</artifact>
               <includes>
                 <include>io/daybook/stream/*</include>
+                <include>io/daybook/stream/memory/**</include>
                 <include>io/daybook/stream/record/**</include>
               </includes>
             </filter>

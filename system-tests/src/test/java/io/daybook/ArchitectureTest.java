@@ -134,6 +134,7 @@ final class ArchitectureTest {
             "bookie.embedded.. bookie.tools..",
             // stream-api
             "stream",
+            "stream.memory..",
             "stream.record..",
             "stream.metadata..",
             "stream.writer.. stream.reader..",

@@ -46,6 +46,7 @@ import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,7 +144,8 @@ final class ConfigBuildersTest {
                                 mib(3),
                                 Retention.of(mib(4)),
                                 true,
-                                true)),
+                                true,
+                                Map.of("key", "value"))),
                 pair(
                         NamespaceConfig.DEFAULT,
                         new NamespaceConfig("/root", "name", "address", writer, reader, seconds(1), 4, "localhost:1")),

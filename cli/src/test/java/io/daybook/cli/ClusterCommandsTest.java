@@ -374,6 +374,20 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void reportsStreamThatNeedsMoreBookiesUntilItIsChanged() throws Exception {
+        assertThat(run("stream", "create", "too-wide", "--replication", "9/5/3").code())
+                .isZero();
+
+        assertThat(run("cluster", "status").text())
+                .contains("Stream too-wide cannot be written: its replication 9/5/3 needs 9 bookies");
+
+        assertThat(run("stream", "config", "too-wide", "--replication", "1/1/1", "--property", "schema=v2")
+                        .text())
+                .contains("1/1/1", "schema", "v2");
+        assertThat(run("cluster", "status").text()).doesNotContain("too-wide");
+    }
+
+    @Test
     void rejectsAnUnknownBookieInOkToStop() throws Exception {
         run("bookie", "ok-to-stop", "b9").assertFailed(ExitCode.NOT_FOUND, "b9");
         assertThat(run("bookie", "ok-to-stop", "b1", "-o", "json").jsonLines()).isEqualTo(1);

@@ -15,6 +15,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
+import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
 import java.util.Map;
@@ -278,6 +279,17 @@ public final class Daybook implements AutoCloseable {
     }
 
     /**
+     * Finds the first and the last transaction id of a stream. The last one is known even if all records were truncated.
+     *
+     * @param name the name of the stream
+     * @return the txids; see {@link LogStream#txids}
+     * @throws StreamException {@code NotFound} if there is no such stream
+     */
+    public TxidRange txids(String name) {
+        return call(() -> namespace.txids(name));
+    }
+
+    /**
      * Deletes a stream and fences its writer. The name is free immediately, and a janitor frees the disk space later.
      *
      * @param name the name of the stream
@@ -373,7 +385,7 @@ public final class Daybook implements AutoCloseable {
      *     stream
      */
     public LogWriter openWriter(String name) {
-        return new LogWriter(call(() -> namespace.openWriter(name)));
+        return new LogWriter((RecoveringWriter) call(() -> namespace.openWriter(name)));
     }
 
     /**
@@ -386,7 +398,7 @@ public final class Daybook implements AutoCloseable {
      *     stream
      */
     public LogWriter openWriter(String name, WriterOptions options) {
-        return new LogWriter(call(() -> namespace.openWriter(name, options)));
+        return new LogWriter((RecoveringWriter) call(() -> namespace.openWriter(name, options)));
     }
 
     /**

@@ -11,11 +11,13 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     private static final int RECORDS_MAX = 1_000;
     private static final int BYTES_MAX = 1 << 20;
+    private static final Duration END_PAUSE_MAX = Duration.ofMillis(100);
     private static final Duration FOREVER = Duration.ofDays(36_500);
 
     private final LogStream stream;
@@ -44,6 +47,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     private @Nullable ReadRecord peeked;
     private long offset;
     private boolean endOfStream;
+    private boolean endReported;
     private volatile boolean closed;
 
     LogReader(LogStream stream, StreamReader reader, @Nullable Committer committer) {
@@ -67,14 +71,30 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      * Waits for the next record.
      *
      * @param maxWait how long to wait at the tail
-     * @return the record, or null after the timeout and at the end of a sealed stream
+     * @return the record, or null after the timeout and at the end of a sealed stream, which {@link #isAtEnd} tells apart.
+     *     The end is reported immediately once. Later calls wait, but at most 100 ms, so that a polling loop does not spin.
      * @throws StreamException if the record cannot be read, the cursor was lost, or the reader was closed
      */
     public @Nullable ReadRecord next(Duration maxWait) {
         ReadRecord next = peek(maxWait, Long.MAX_VALUE);
+        if (next == null && isAtEnd()) {
+            if (endReported) {
+                pause(maxWait.compareTo(END_PAUSE_MAX) < 0 ? maxWait : END_PAUSE_MAX);
+            }
+            endReported = true;
+        }
         peeked = null;
         offset = next == null ? offset : next.offset() + 1;
         return next;
+    }
+
+    private static void pause(Duration time) {
+        Waiting.await(new CompletableFuture<Boolean>().completeOnTimeout(true, time.toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    /** Returns whether this reader has found the end of a sealed stream, and has returned all records before it. */
+    public boolean isAtEnd() {
+        return endOfStream && peeked == null && !buffered.hasNext();
     }
 
     /** Returns the next record without consuming it, or null if there is none before offset {@code end}. */
@@ -157,6 +177,30 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     public Iterable<ReadRecord> toTail() {
         long tail = Waiting.call(stream::tail);
         return () -> new RecordIterator(tail);
+    }
+
+    /**
+     * Returns the values of the records from this reader's position up to the current tail, as one sequence of bytes.
+     * Reading advances this reader. Closing the input stream does not close this reader.
+     *
+     * @return an input stream, which throws an {@code IOException} if a record is missing or cannot be read
+     * @throws StreamException if the tail cannot be determined
+     * @see LogWriter#outputStream
+     */
+    public InputStream inputStream() {
+        return inputStream(Waiting.call(stream::tail));
+    }
+
+    /**
+     * Returns the values of the records from this reader's position up to an offset, as one sequence of bytes.
+     * Reading advances this reader, and waits for records that do not exist yet.
+     *
+     * @param end the offset after the last record; {@code Long.MAX_VALUE} follows the stream until it is sealed
+     * @return an input stream, which throws an {@code IOException} if a record is missing or cannot be read
+     */
+    public InputStream inputStream(long end) {
+        return new RecordInputStream(
+                new RecordIterator(end), offset, () -> isAtEnd() ? Math.min(end, reader.offset()) : end);
     }
 
     /**

@@ -10,6 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.io.OutputStream;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -24,17 +25,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Outages.</b> If appends fail because bookies, ZooKeeper or proxies are unavailable, the writer reopens the
  * stream, finds out which of them were stored, and sends the others once more. It never stores a record twice. If
- * that fails too, or another process owns the stream by then, the appends fail with {@code Unavailable}. A writer that
- * is not ordered then tries again at the next append.
+ * that fails too, the appends fail with {@code Unavailable}, and a writer that is not ordered tries again at the next
+ * append. If another writer has acquired the stream in the meantime, all calls fail with {@code OwnershipLost}.
  *
  * <p><b>Threads.</b> All methods are thread-safe. Concurrent appends are batched, so they share writes to the bookies.
  * On an I/O thread, the blocking methods throw {@link IllegalStateException} and have no effect.
  */
 public final class LogWriter implements AutoCloseable {
-    private final StreamWriter writer;
+    private final RecoveringWriter writer;
     private volatile @Nullable StreamException lastThrown;
 
-    LogWriter(StreamWriter writer) {
+    LogWriter(RecoveringWriter writer) {
         this.writer = writer;
     }
 
@@ -138,7 +139,7 @@ public final class LogWriter implements AutoCloseable {
     /**
      * Waits until all earlier appends have succeeded or failed. Their futures have the results.
      *
-     * @throws StreamException if the writer has failed or was closed
+     * @throws StreamException if the writer has failed or was closed, or if an ordered writer has stopped at an append
      */
     public void flush() {
         call(() -> writer.flush());
@@ -190,6 +191,37 @@ public final class LogWriter implements AutoCloseable {
     }
 
     /**
+     * Deletes the records before an offset, unless this writer has been replaced. {@link Daybook#truncate} has no such
+     * condition.
+     *
+     * @param offset the first offset to keep
+     * @throws StreamException {@code OwnershipLost} if another writer has taken over, {@code FenceRejected} if the stream
+     *     has a larger fencing token than this writer has used, and {@code OffsetBeyondTail} if the offset is after the tail
+     */
+    public void truncate(long offset) {
+        call(() -> writer.truncate(offset));
+    }
+
+    /**
+     * Returns an output stream that appends its bytes as records. Read them with {@link LogReader#inputStream}.
+     *
+     * <p>{@code flush} and {@code close} wait until all bytes are durable. Closing the output stream does not close this
+     * writer. After a failure, a prefix of the bytes is stored, and all further calls throw an {@code IOException}.
+     * The records have the largest fencing token that this writer has used, and no application txids.
+     *
+     * @return an output stream, which is not thread-safe
+     */
+    public OutputStream outputStream() {
+        return new RecordOutputStream(
+                this, Waiting.call(writer.logStream()::describe).config());
+    }
+
+    /** Returns options with the largest fencing token that this writer has used. */
+    AppendOptions fenced() {
+        return writer.guard();
+    }
+
+    /**
      * Closes the current segment and starts a new one.
      *
      * @throws StreamException {@code Unsupported} through a proxy
@@ -202,7 +234,8 @@ public final class LogWriter implements AutoCloseable {
      * Completes the earlier appends, seals the stream and closes this writer. No record can ever be appended to a
      * sealed stream, and its readers stop after the last record.
      *
-     * @throws StreamException if the writer has failed or was closed
+     * @throws StreamException if the writer has failed, was closed or replaced, or has stopped at a failed append; the
+     *     stream is then not sealed, unless the outcome is {@code UNKNOWN}
      */
     public void seal() {
         call(() -> writer.seal());

@@ -16,7 +16,9 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -160,6 +162,16 @@ public interface Namespace extends AutoCloseable {
      * @return a future with the description of the stream. It fails with {@code NotFound} if there is no such stream.
      */
     CompletableFuture<StreamInfo> describe(String name);
+
+    /**
+     * Finds the first and the last transaction id of a stream; see {@link LogStream#txids}.
+     *
+     * @param name the name of the stream
+     * @return a future with the txids. It fails with {@code NotFound} if there is no such stream.
+     */
+    default CompletableFuture<TxidRange> txids(String name) {
+        return Waiting.compose(open(name), LogStream::txids, unused -> {});
+    }
 
     /**
      * Deletes a stream and fences its writer. The name is free immediately, and a janitor frees the disk space later.
@@ -461,5 +473,15 @@ public interface Namespace extends AutoCloseable {
     private static <T> CompletableFuture<T> unsupported(String operation) {
         return CompletableFuture.failedFuture(
                 new StreamException.Unsupported("this Namespace implementation cannot " + operation, null));
+    }
+
+    /**
+     * Returns the budget of this client's readers, to which the appends of its writers are charged too.
+     *
+     * @hidden
+     */
+    @Internal
+    default ClientMemory memory() {
+        return ClientMemory.ofHeap();
     }
 }

@@ -13,6 +13,7 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -27,10 +28,12 @@ import java.util.function.UnaryOperator;
  */
 final class RecoveringNamespace implements Namespace {
     private final Namespace delegate;
+    private final ClientMemory memory;
     private final Set<Committer> committers = ConcurrentHashMap.newKeySet();
 
     RecoveringNamespace(Namespace delegate) {
         this.delegate = delegate;
+        this.memory = delegate.memory();
     }
 
     @Override
@@ -170,13 +173,18 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public ClientMemory memory() {
+        return memory;
+    }
+
+    @Override
     public Metrics metrics() {
         return delegate.metrics();
     }
 
     @Override
     public LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
-        return new RecoveringStream(delegate.stream(name, id, nameVersion));
+        return new RecoveringStream(delegate.stream(name, id, nameVersion), memory);
     }
 
     @Override
@@ -195,8 +203,8 @@ final class RecoveringNamespace implements Namespace {
         delegate.close();
     }
 
-    private static CompletableFuture<LogStream> wrap(CompletableFuture<LogStream> stream) {
-        return Waiting.map(stream, RecoveringStream::new, unused -> {});
+    private CompletableFuture<LogStream> wrap(CompletableFuture<LogStream> stream) {
+        return Waiting.map(stream, found -> new RecoveringStream(found, memory), unused -> {});
     }
 
     private CursorReader track(CursorReader reader) {

@@ -11,20 +11,23 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /** Wraps a stream of a direct or proxy client, so that each of its writers is a {@link RecoveringWriter}. */
-record RecoveringStream(LogStream delegate) implements LogStream {
+record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogStream {
 
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
         return Waiting.map(
                 delegate.openWriter(options),
-                writer -> new RecoveringWriter(delegate, writer, options),
+                writer -> new RecoveringWriter(delegate, writer, options, memory.newWriter()),
                 StreamWriter::close);
     }
 
@@ -41,6 +44,17 @@ record RecoveringStream(LogStream delegate) implements LogStream {
     @Override
     public CompletableFuture<StreamInfo> describe() {
         return delegate.describe();
+    }
+
+    /** The claim is that of a delegate, so the writer is not wrapped. */
+    @Override
+    public CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
+        return delegate.openWriter(options, claim);
+    }
+
+    @Override
+    public CompletableFuture<TxidRange> txids() {
+        return delegate.txids();
     }
 
     @Override

@@ -13,7 +13,10 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.WriterAccount;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,13 +24,18 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A writer that continues after an outage. It passes requests to a direct or proxy writer, the <em>delegate</em>. If
  * the delegate fails a request with Unavailable, this class opens a new delegate, finds out which of the failed appends
- * were stored, and sends the others once more, in their original order.
+ * were stored, and sends the others once more, in their original order. It does the same if the janitor has recovered the
+ * stream. If another writer has come between, the stream is not reopened, and all requests fail with OwnershipLost.
+ *
+ * <p>This class also charges the appends to the client's memory budget, because it holds them across delegates.
  *
  * <pre>
  * ACTIVE     requests go straight to the delegate             → RECOVERING when one fails with Unavailable
@@ -54,13 +62,30 @@ final class RecoveringWriter implements StreamWriter {
 
     private final LogStream stream;
     private final WriterOptions options;
+    private final WriterAccount account;
+
+    /** The epoch of the first delegate, which identifies this writer when it reopens the stream. */
+    private final long firstEpoch;
+
     private final CompletableFuture<Void> ended = new LoopFuture<>();
 
     /** Completed by the thread that calls close, seal or abort, to wake the appends that wait for a recovery. */
     private final CompletableFuture<Void> closeRequested = new CompletableFuture<>();
 
+    /** The result of the first seal, which later ones share. */
+    private final AtomicReference<@Nullable CompletableFuture<Void>> sealResult = new AtomicReference<>();
+
     private volatile StreamWriter delegate;
     private volatile State state = State.ACTIVE;
+    /** Whether the delegate has stopped, so that it fails every request. */
+    private volatile boolean delegateStopped;
+
+    /** Why the stream can never be reopened, or null. */
+    private volatile @Nullable StreamException lost;
+
+    /** The largest fencing token that the application has used. It guards truncate and seal. */
+    private long fence = AppendOptions.NO_FENCE;
+
     private long nextNumber;
 
     /** The number of requests that the delegate has not completed, plus one while the backlog is being sent. */
@@ -91,11 +116,13 @@ final class RecoveringWriter implements StreamWriter {
 
     private record Stop(long number, Throwable cause) {}
 
-    RecoveringWriter(LogStream stream, StreamWriter delegate, WriterOptions options) {
+    RecoveringWriter(LogStream stream, StreamWriter delegate, WriterOptions options, WriterAccount account) {
+        this.account = account;
+        this.firstEpoch = delegate.epoch();
         this.stream = stream;
         this.options = options;
         this.delegate = delegate;
-        watch(delegate);
+        watch(delegate, true);
     }
 
     @Override
@@ -108,9 +135,10 @@ final class RecoveringWriter implements StreamWriter {
         Objects.requireNonNull(appendOptions, "the append options must not be null");
         Append append = new Append(ImmutableRecords.copyOf(records), appendOptions);
         StreamException rejection = null;
-        if (options.ordered() && state != State.ACTIVE) {
+        boolean waited = false;
+        if (options.ordered() && (state != State.ACTIVE || !account.hasSpace())) {
             try {
-                OrderedMode.awaitSpace(writable(), closeRequested);
+                waited = OrderedMode.awaitSpace(writable(), closeRequested);
                 if (closeRequested.isDone()) {
                     rejection = OrderedMode.closedWhileFull(stream.name());
                 }
@@ -118,11 +146,31 @@ final class RecoveringWriter implements StreamWriter {
                 rejection = e;
             }
         }
+        if (rejection == null && !waited && !account.admits(appendOptions.mayWait()) && !ended.isDone()) {
+            rejection = new StreamException.Throttled(
+                    "an append to stream %s was refused: the queues of this client are full, at a quarter of the heap; wait for writable() before each append"
+                            .formatted(stream.name()));
+        }
+        if (rejection == null) {
+            append.charged = WriterAccount.bytesOf(append.records);
+            account.add(append.charged);
+        }
         return submit(append, rejection);
     }
 
     @Override
     public CompletableFuture<Void> writable() {
+        if (account.hasSpace() || ended.isDone()) {
+            return queueWritable();
+        }
+        CompletableFuture<Void> space = account.whenSpace();
+        if (ended.isDone()) {
+            account.wake();
+        }
+        return space.thenCompose(done -> queueWritable());
+    }
+
+    private CompletableFuture<Void> queueWritable() {
         if (state == State.ACTIVE) {
             return delegate.writable();
         }
@@ -135,7 +183,7 @@ final class RecoveringWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> flush() {
-        return call(Kind.CONTROL, StreamWriter::flush);
+        return call(Kind.FLUSH, StreamWriter::flush);
     }
 
     @Override
@@ -145,6 +193,9 @@ final class RecoveringWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Long> fence(long value) {
+        synchronized (this) {
+            fence = Math.max(fence, value);
+        }
         return call(Kind.CONTROL, writer -> writer.fence(value));
     }
 
@@ -160,6 +211,23 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     @Override
+    public CompletableFuture<Long> execute(WriterCommand command) {
+        WriterCommand guarded = command.withGuard(guard());
+        return call(
+                command.kind() == WriterCommand.Kind.TRUNCATE ? Kind.TRUNCATE : Kind.CONTROL,
+                writer -> writer.execute(guarded));
+    }
+
+    LogStream logStream() {
+        return stream;
+    }
+
+    /** Returns options with the largest fencing token that the application has used. */
+    synchronized AppendOptions guard() {
+        return AppendOptions.DEFAULT.withFence(fence);
+    }
+
+    @Override
     public CompletableFuture<Void> roll() {
         return call(Kind.CONTROL, StreamWriter::roll);
     }
@@ -171,7 +239,33 @@ final class RecoveringWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> seal() {
-        return endWith(call(Kind.SEAL, StreamWriter::seal));
+        CompletableFuture<Void> result = new LoopFuture<>();
+        CompletableFuture<Void> earlier = sealResult.compareAndExchange(null, result);
+        if (earlier == null) {
+            startSeal().whenComplete((done, failure) -> {
+                if (failure == null) {
+                    result.complete(null);
+                } else {
+                    result.completeExceptionally(failure);
+                }
+            });
+        }
+        return Waiting.unwrapped((earlier == null ? result : earlier).copy());
+    }
+
+    private CompletableFuture<Void> startSeal() {
+        AppendOptions guard = guard();
+        CompletableFuture<Void> sealed = call(
+                Kind.SEAL,
+                writer -> guard.fence() == AppendOptions.NO_FENCE
+                        ? writer.seal()
+                        : writer.execute(WriterCommand.of(WriterCommand.Kind.SEAL, guard))
+                                .thenRun(() -> {}));
+        // A seal that is refused closes the writer too.
+        return endWith(sealed.exceptionallyCompose(
+                refused -> call(Kind.CLOSE, StreamWriter::close).handle((closed, alsoFailed) -> {
+                    throw new CompletionException(Futures.cause(refused));
+                })));
     }
 
     private CompletableFuture<Void> endWith(CompletableFuture<Void> last) {
@@ -231,6 +325,9 @@ final class RecoveringWriter implements StreamWriter {
             if (request.kind == Kind.CLOSE || request.kind == Kind.SEAL) {
                 closeRequestNumber = Math.min(closeRequestNumber, request.number);
             }
+            if (request instanceof Append append) {
+                fence = Math.max(fence, append.options.fence());
+            }
             failure = rejection != null ? rejection : stoppedFailure(request);
             if (failure == null && state == State.ACTIVE) {
                 inFlight++;
@@ -255,6 +352,7 @@ final class RecoveringWriter implements StreamWriter {
 
     private <T> void send(Request<T> request, StreamWriter target, boolean fromBacklog) {
         request.sendCount++;
+        request.sentToStopped = delegateStopped;
         CompletableFuture<T> sent = request.sendTo(target, fromBacklog);
         request.refused = sent.isCompletedExceptionally();
         sent.whenComplete(
@@ -285,10 +383,23 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     private boolean needsRecovery(Request<?> request) {
-        return request.failure instanceof StreamException.Unavailable unavailable
+        return request.failure instanceof StreamException failure
+                && isOutage(failure, request.sentToStopped)
+                && lost == null
                 && request.kind != Kind.CLOSE
                 && request.number <= closeRequestNumber
-                && (unavailable.attempt() != null || request.isSafeToResend());
+                && (failure.attempt() != null || request.isSafeToResend());
+    }
+
+    /** @param repeated whether the delegate only repeats the failure with which it had stopped earlier */
+    private static boolean isOutage(@Nullable Throwable failure, boolean repeated) {
+        return failure instanceof StreamException.Unavailable unavailable
+                ? repeated || !unavailable.isFinal()
+                : mayResume(failure);
+    }
+
+    private static boolean mayResume(@Nullable Throwable failure) {
+        return failure instanceof StreamException.OwnershipLost evicted && evicted.mayResume();
     }
 
     private void decrementInFlight() {
@@ -306,10 +417,42 @@ final class RecoveringWriter implements StreamWriter {
 
     /** Completes a request with the result that the delegate gave. */
     private <T> void report(Request<T> request) {
-        if (request.failure == null) {
+        Throwable failure = request.failure;
+        if (failure == null && request.kind == Kind.FLUSH) {
+            failure = stoppedFailure(request);
+        }
+        // A close has nothing left to do if the janitor has closed the segment and released the stream.
+        if (failure == null || (request.kind == Kind.CLOSE && lost == null && mayResume(failure))) {
+            release(request);
             request.result.complete(request.value);
         } else {
-            fail(request, request.failure);
+            fail(request, finalForm(failure));
+        }
+    }
+
+    /** Returns the failure that the application gets when the stream is not reopened for a request. */
+    private Throwable finalForm(Throwable failure) {
+        if (!isOutage(failure, true)) {
+            return failure;
+        }
+        StreamException outage = (StreamException) failure;
+        StreamException reason = lost;
+        if (reason == null && !mayResume(outage)) {
+            return outage;
+        }
+        // OwnershipLost promises that no later call succeeds, so it needs a known rival.
+        StreamException converted = reason != null
+                ? reason.withOutcome(outage.outcome())
+                : new StreamException.Unavailable(outage.outcome(), String.valueOf(outage.getMessage()), outage);
+        AppendAttempt attempt = outage.attempt();
+        return attempt == null ? converted : converted.of(attempt);
+    }
+
+    private void release(Request<?> request) {
+        long charged = request.charged;
+        if (charged > 0) {
+            request.charged = 0;
+            account.release(charged);
         }
     }
 
@@ -325,14 +468,22 @@ final class RecoveringWriter implements StreamWriter {
                 }
             }
         }
+        release(request);
         request.result.completeExceptionally(failure);
     }
 
-    /** Returns the failure for an append that follows the one at which this writer has stopped, and otherwise null. */
+    /** Returns the failure for an append, flush, truncation or seal after the append at which this writer has stopped, or null. */
     private synchronized @Nullable StreamException stoppedFailure(Request<?> request) {
-        return request.kind == Kind.APPEND && stop != null && request.number > stop.number()
-                ? OrderedMode.stopped(stream.name(), stop.cause())
-                : null;
+        if (stop == null || request.number <= stop.number()) {
+            return null;
+        }
+        return switch (request.kind) {
+            case APPEND -> OrderedMode.stopped(stream.name(), stop.cause());
+            case FLUSH -> options.ordered() ? OrderedMode.stopped("flush", stream.name(), stop.cause()) : null;
+            case SEAL -> OrderedMode.stopped("seal", stream.name(), stop.cause());
+            case TRUNCATE -> OrderedMode.stopped("truncate", stream.name(), stop.cause());
+            case CONTROL, CLOSE -> null;
+        };
     }
 
     // ---- recovery
@@ -342,11 +493,8 @@ final class RecoveringWriter implements StreamWriter {
                 .flatMap(request -> Optional.ofNullable(request.attempt()).stream())
                 .sorted(Comparator.comparingLong(AppendAttempt::firstOffset))
                 .toList();
-        // Reopen without waiting and without a takeover. If another process has acquired the stream during the outage,
-        // that process keeps it.
-        WriterOptions reopening =
-                WriterOptions.DEFAULT.withStopOnRefusal(options.stopOnRefusal()).withOrdered(options.ordered());
-        stream.openWriter(reopening)
+        // The claim fails if another writer has acquired the stream during the outage, even if it has closed since.
+        stream.openWriter(options, WriterClaim.resume(firstEpoch))
                 .thenCompose(next -> {
                     replaceDelegate(next);
                     return findStoredEnd(next, attempts, 0, attempts.size());
@@ -361,7 +509,9 @@ final class RecoveringWriter implements StreamWriter {
                         state = State.RESENDING;
                         inFlight++;
                     }
-                    watch(delegate);
+                    // Only an attempt that has waited for a timeout is repeated, so that failures cannot form a busy
+                    // loop.
+                    watch(delegate, failure == null || Futures.cause(failure) instanceof StreamException.Unavailable);
                     sendBacklog();
                 });
     }
@@ -371,10 +521,12 @@ final class RecoveringWriter implements StreamWriter {
         boolean aborted;
         synchronized (this) {
             delegate = next;
+            delegateStopped = false;
             aborted = closeRequestNumber < 0;
         }
-        // After a failure, a direct writer has already stopped, but a proxy writer stays open and must be closed.
-        previous.close();
+        // After a failure, a direct writer has already stopped, but a proxy writer stays open. Closing it would end its
+        // leadership.
+        previous.abort();
         if (aborted) {
             next.abort();
         }
@@ -414,6 +566,7 @@ final class RecoveringWriter implements StreamWriter {
             if (stoppedFailure(request) != null) {
                 report(request);
             } else if (request instanceof Append append && append.isStoredBelow(storedEnd)) {
+                release(append);
                 append.completeAsDuplicate();
             } else if (request.kind == Kind.CLOSE || (resendable && request.sendCount < SENDS_MAX)) {
                 newestFirst.push(request);
@@ -429,8 +582,12 @@ final class RecoveringWriter implements StreamWriter {
         }
     }
 
-    /** Reports the original failures. The next request that fails makes another attempt to reopen the stream. */
+    /** Reports the failures. The next request that fails makes another attempt to reopen the stream, if that can help. */
     private void giveUp(List<Request<?>> requests, Throwable reason) {
+        if (reason instanceof StreamException permanent && permanent.endsWriter()) {
+            lost = permanent;
+            end(permanent);
+        }
         for (Request<?> request : requests) {
             if (request.kind == Kind.CLOSE) {
                 // The stream may have been reopened, and the new delegate must be closed too.
@@ -493,15 +650,31 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     /** Completes {@link #closed} when {@code writer} stops permanently, so that reopening the stream would not help. */
-    private void watch(StreamWriter writer) {
+    private void watch(StreamWriter writer, boolean reopensWhenIdle) {
         writer.closed().whenComplete((done, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
-            if (writer.equals(delegate)
-                    && state != State.RECOVERING
-                    && !(failure instanceof StreamException.Unavailable)) {
+            if (!writer.equals(delegate)) {
+                return;
+            }
+            delegateStopped = true;
+            if (state != State.RECOVERING && !isOutage(failure, true)) {
                 end(failure);
+            } else if (mayResume(failure) && reopensWhenIdle) {
+                resumeOrEnd();
             }
         });
+    }
+
+    /**
+     * Reopens the stream after the delegate has lost it to an unknown process, even if the application is idle. If that
+     * process is another writer, the attempt fails {@link #closed}.
+     */
+    private void resumeOrEnd() {
+        if (!closeRequested.isDone() && !ended.isDone()) {
+            // The stopped delegate fails this request, which starts a recovery. A failed recovery calls this method
+            // again.
+            submit(new Call<>(Kind.CONTROL, StreamWriter::flush), null);
+        }
     }
 
     private void end(@Nullable Throwable failure) {
@@ -510,13 +683,16 @@ final class RecoveringWriter implements StreamWriter {
         } else {
             ended.completeExceptionally(Futures.cause(failure));
         }
+        account.wake();
     }
 
     // ---- requests
 
     private enum Kind {
         APPEND,
-        /** An idempotent operation, such as a flush or a fence. */
+        FLUSH,
+        TRUNCATE,
+        /** An idempotent operation, such as a barrier or a fence. */
         CONTROL,
         CLOSE,
         SEAL
@@ -534,6 +710,12 @@ final class RecoveringWriter implements StreamWriter {
         long number;
 
         int sendCount;
+
+        /** The bytes that this request holds in the client's memory budget. */
+        long charged;
+
+        /** Whether the delegate had stopped before the latest send. */
+        boolean sentToStopped;
 
         /** Whether the request failed before the call that submitted it returned. */
         boolean refused;

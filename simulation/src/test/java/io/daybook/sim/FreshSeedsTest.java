@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 final class FreshSeedsTest {
     private static final Map<String, Integer> PERCENT = Map.of(
             "takeover",
-            5,
+            4,
             "takeover-on-disk",
             5,
             "repair",
@@ -29,11 +29,13 @@ final class FreshSeedsTest {
             "producers",
             3,
             "proxies",
-            4,
+            3,
+            "leaders",
+            3,
             "groups",
             3,
             "cluster",
-            12);
+            11);
     private static final int PLANTED_BUGS_PERCENT = 5;
     private static final int RUNS_PER_BUG = 200;
 

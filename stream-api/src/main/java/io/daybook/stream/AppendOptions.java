@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,12 +10,14 @@ import org.jspecify.annotations.Nullable;
  * @param mayWait see {@link #withMayWait}
  * @param fence see {@link #withFence}
  * @param producer see {@link #withProducer}
+ * @param proxied internal; set by the client of a proxy
  */
 public record AppendOptions(
         long expectedOffset,
         boolean mayWait,
         long fence,
-        @Nullable ProducerSequence producer) {
+        @Nullable ProducerSequence producer,
+        @Internal ProxiedRequest proxied) {
 
     /** The {@link #expectedOffset} of an append that may be stored at any offset. */
     public static final long ANY_OFFSET = -1;
@@ -25,6 +28,8 @@ public record AppendOptions(
     /** Options without an expected offset, a fencing token or a producer. */
     public static final AppendOptions DEFAULT = new AppendOptions(ANY_OFFSET, false, NO_FENCE, null);
 
+    /** @hidden */
+    @Internal
     public AppendOptions {
         if (expectedOffset < ANY_OFFSET) {
             throw new IllegalArgumentException("the expected offset must not be negative, but is " + expectedOffset);
@@ -32,6 +37,18 @@ public record AppendOptions(
         if (fence < NO_FENCE) {
             throw new IllegalArgumentException("the fencing token must not be negative, but is " + fence);
         }
+    }
+
+    /**
+     * Creates options. Prefer {@link #DEFAULT} and the {@code with…} methods.
+     *
+     * @param expectedOffset see {@link #withExpectedOffset}
+     * @param mayWait see {@link #withMayWait}
+     * @param fence see {@link #withFence}
+     * @param producer see {@link #withProducer}
+     */
+    public AppendOptions(long expectedOffset, boolean mayWait, long fence, @Nullable ProducerSequence producer) {
+        this(expectedOffset, mayWait, fence, producer, ProxiedRequest.NONE);
     }
 
     /**
@@ -55,7 +72,7 @@ public record AppendOptions(
      * @throws IllegalArgumentException if {@code next} is less than {@link #ANY_OFFSET}
      */
     public AppendOptions withExpectedOffset(long next) {
-        return new AppendOptions(next, mayWait, fence, producer);
+        return new AppendOptions(next, mayWait, fence, producer, proxied);
     }
 
     /**
@@ -66,7 +83,7 @@ public record AppendOptions(
      * @return a copy of these options with that value
      */
     public AppendOptions withMayWait(boolean next) {
-        return new AppendOptions(expectedOffset, next, fence, producer);
+        return new AppendOptions(expectedOffset, next, fence, producer, proxied);
     }
 
     /**
@@ -79,7 +96,7 @@ public record AppendOptions(
      * @see StreamWriter#fence
      */
     public AppendOptions withFence(long next) {
-        return new AppendOptions(expectedOffset, mayWait, next, producer);
+        return new AppendOptions(expectedOffset, mayWait, next, producer, proxied);
     }
 
     /**
@@ -89,6 +106,12 @@ public record AppendOptions(
      * @return a copy of these options with that value
      */
     public AppendOptions withProducer(@Nullable ProducerSequence next) {
-        return new AppendOptions(expectedOffset, mayWait, fence, next);
+        return new AppendOptions(expectedOffset, mayWait, fence, next, proxied);
+    }
+
+    /** @hidden */
+    @Internal
+    public AppendOptions withProxied(ProxiedRequest next) {
+        return new AppendOptions(expectedOffset, mayWait, fence, producer, next);
     }
 }

@@ -42,6 +42,16 @@ public interface LogStream {
     CompletableFuture<Long> tail();
 
     /**
+     * Finds the first and the last transaction id of the stream. Like {@link #tail}, the result can miss the latest
+     * appends of a writer in another process. It is exact after this client has taken the stream over.
+     *
+     * @return a future with the txids
+     */
+    default CompletableFuture<TxidRange> txids() {
+        return unsupported("find txids");
+    }
+
+    /**
      * Acquires ownership of the stream and opens a writer. If the previous owner did not close its segment, that
      * segment is recovered first.
      *
@@ -50,6 +60,18 @@ public interface LogStream {
      *     {@code SealedStream} if the stream is sealed, and with {@code Corrupt} if the last segment is damaged.
      */
     CompletableFuture<StreamWriter> openWriter(WriterOptions options);
+
+    /**
+     * Opens a writer in a given role.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
+        return claim.equals(WriterClaim.NEW) || claim.equals(WriterClaim.SHARED)
+                ? openWriter(options)
+                : unsupported("tell whether a writer was replaced");
+    }
 
     /**
      * Opens a reader that fails if it reaches missing records.
@@ -141,8 +163,8 @@ public interface LogStream {
     }
 
     /**
-     * Changes the configuration of this stream. Retention and segment limits also apply to an open writer; other
-     * settings apply to writers that are opened later.
+     * Changes the configuration of this stream. An open writer applies the change within seconds, and
+     * starts a new segment if the replication or the digest type has changed.
      *
      * @param change computes the new configuration from the current one; it runs on an I/O thread, possibly more than
      *     once

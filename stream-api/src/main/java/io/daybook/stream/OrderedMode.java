@@ -44,9 +44,14 @@ public final class OrderedMode {
 
     /** Returns the failure of an append to {@code stream} whose writer has stopped because of {@code earlier}. */
     public static StreamException stopped(String stream, Throwable earlier) {
+        return stopped("append to", stream, earlier);
+    }
+
+    /** Returns the failure of an operation, such as "flush", on a writer that has stopped because of {@code earlier}. */
+    public static StreamException stopped(String operation, String stream, Throwable earlier) {
         return new StreamException.Closed(
                 StreamException.Outcome.NOT_APPLIED,
-                "cannot append to stream %s: the writer has stopped because an earlier append failed (%s); close it, and resume with that append on a new writer"
-                        .formatted(stream, earlier.getMessage()));
+                "cannot %s stream %s: the writer has stopped because an earlier append failed (%s); close it, and resume with that append on a new writer"
+                        .formatted(operation, stream, earlier.getMessage()));
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind how the position is specified
  * @param value an offset for {@code OFFSET} and {@code TOKEN}, a number of records for {@code LAST}, milliseconds since
- *     the epoch for {@code TIME} and {@code EVENT_TIME}, a transaction id for {@code TXID}, and otherwise 0
+ *     the epoch for {@code TIME} and {@code EVENT_TIME}, a transaction id for {@code TXID} and {@code EXACT_TXID}, and otherwise 0
  * @param token the token for {@code TOKEN}, and otherwise null
  * @param cursor the name of the cursor for {@code CURSOR}, and otherwise null
  */
@@ -106,6 +106,7 @@ public record StartPosition(
 
     /**
      * Returns the position of the first record with at least the given transaction id, or the tail if there is none.
+     * A truncated txid therefore means the head, and a txid in the future means the tail; {@link #exactTxid} fails instead.
      *
      * @param txid the smallest transaction id
      * @return the position
@@ -113,6 +114,20 @@ public record StartPosition(
      */
     public static StartPosition txid(long txid) {
         return new StartPosition(Kind.TXID, txid, null);
+    }
+
+    /**
+     * Returns the position of the first record with at least the given transaction id, provided that the stream has not
+     * lost that position and has reached it. An operation fails with {@code OffsetBeyondTail} if {@code txid} is more
+     * than one above the last txid. Opening a reader fails with {@code OffsetTruncated} if the stream was truncated and
+     * {@code txid} is below its oldest record's, unless the reader skips truncated records.
+     *
+     * @param txid the smallest transaction id
+     * @return the position
+     * @throws IllegalArgumentException if {@code txid} is negative
+     */
+    public static StartPosition exactTxid(long txid) {
+        return new StartPosition(Kind.EXACT_TXID, txid, null);
     }
 
     /**
@@ -137,6 +152,7 @@ public record StartPosition(
         TIME,
         TXID,
         CURSOR,
-        EVENT_TIME
+        EVENT_TIME,
+        EXACT_TXID
     }
 }

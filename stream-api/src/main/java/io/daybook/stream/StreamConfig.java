@@ -6,8 +6,13 @@ import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a stream. It is stored in the stream's metadata, so all writers use the same values. Start from
@@ -27,6 +32,7 @@ import java.util.Objects;
  * @param fenceRequired whether every append must have a {@linkplain StreamWriter#fence fencing token}
  * @param eventTimes whether records may have {@linkplain LogRecord#withEventTime event times} and
  *     {@linkplain RecordHeader#withoutValue null header values}; cannot be changed after creation
+ * @param properties the application's own metadata, sorted by key; see {@link #withProperties}
  */
 public record StreamConfig(
         Replication replication,
@@ -40,8 +46,8 @@ public record StreamConfig(
         DataSize batchSizeMax,
         Retention retention,
         boolean fenceRequired,
-        boolean eventTimes) {
-
+        boolean eventTimes,
+        Map<String, String> properties) {
     /**
      * The default configuration: three copies of which two must acknowledge, CRC32C, LZ4, segments of 1 GiB or 4 hours,
      * records of up to 1 MiB, batches of up to 4 MiB, and no retention limit.
@@ -58,10 +64,14 @@ public record StreamConfig(
             DataSize.mebibytes(4),
             Retention.FOREVER,
             false,
-            false);
+            false,
+            Map.of());
 
     // The same limit as for ledgers.
     private static final int ENSEMBLE_MAX = 64;
+    // The properties are part of the metadata that every segment roll writes.
+    private static final int PROPERTIES_BYTES_MAX = 4 << 10;
+
     // Leaves 2^62 offsets for records.
     private static final long INITIAL_OFFSET_MAX = 1L << 62;
 
@@ -111,6 +121,26 @@ public record StreamConfig(
                 batchSizeMax,
                 recordSizeMax,
                 batchSizeMin);
+        properties = checkedCopy(Objects.requireNonNull(properties, "the properties must not be null"));
+    }
+
+    private static Map<String, String> checkedCopy(Map<String, String> properties) {
+        long bytes = 0;
+        for (Map.Entry<String, String> property : properties.entrySet()) {
+            String key = Objects.requireNonNull(property.getKey(), "the key of a property must not be null");
+            String text =
+                    key + '=' + Objects.requireNonNull(property.getValue(), "the value of a property must not be null");
+            Check.argument(!key.isEmpty(), "the key of a property must not be empty");
+            Check.argument(
+                    StandardCharsets.UTF_8.newEncoder().canEncode(text), "property '%s' is not valid Unicode", key);
+            bytes += text.getBytes(StandardCharsets.UTF_8).length - 1;
+        }
+        Check.argument(
+                bytes <= PROPERTIES_BYTES_MAX,
+                "the keys and values of the properties have %s bytes, but at most %s are allowed; store larger data as records",
+                bytes,
+                PROPERTIES_BYTES_MAX);
+        return properties.isEmpty() ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(properties));
     }
 
     /**
@@ -143,7 +173,8 @@ public record StreamConfig(
                 batchSizeMax,
                 retention,
                 fenceRequired,
-                false);
+                false,
+                Map.of());
     }
 
     /**
@@ -282,6 +313,32 @@ public record StreamConfig(
         return toBuilder().eventTimes(next).build();
     }
 
+    /**
+     * Replaces the application's own metadata of the stream, such as the name of a schema. Daybook stores the properties
+     * and does not interpret them. Every client that may describe the stream can read them.
+     *
+     * @param next keys and values with at most 4 KiB of UTF-8 in all; keys must not be empty
+     * @return a copy of this configuration with that value
+     * @throws IllegalArgumentException if the properties are too large or malformed
+     */
+    public StreamConfig withProperties(Map<String, String> next) {
+        return toBuilder().properties(next).build();
+    }
+
+    /**
+     * Sets or removes one of the {@linkplain #withProperties properties}.
+     *
+     * @param key the key of the property
+     * @param value the new value, or null to remove the property
+     * @return a copy of this configuration with that change
+     * @throws IllegalArgumentException if the properties are too large or malformed
+     */
+    public StreamConfig withProperty(String key, @Nullable String value) {
+        Map<String, String> next = new TreeMap<>(properties);
+        next.compute(key, (same, old) -> value);
+        return withProperties(next);
+    }
+
     /** Returns a builder that starts from {@link #DEFAULT}. */
     public static Builder builder() {
         return DEFAULT.toBuilder();
@@ -306,6 +363,7 @@ public record StreamConfig(
         private Retention retention;
         private boolean fenceRequired;
         private boolean eventTimes;
+        private Map<String, String> properties;
 
         private Builder(StreamConfig from) {
             replication = from.replication;
@@ -320,6 +378,7 @@ public record StreamConfig(
             retention = from.retention;
             fenceRequired = from.fenceRequired;
             eventTimes = from.eventTimes;
+            properties = from.properties;
         }
 
         /**
@@ -456,6 +515,17 @@ public record StreamConfig(
         }
 
         /**
+         * Sets the application's own metadata of the stream.
+         *
+         * @param properties see {@link StreamConfig#withProperties}
+         * @return this builder
+         */
+        public Builder properties(Map<String, String> properties) {
+            this.properties = properties;
+            return this;
+        }
+
+        /**
          * Returns the configuration. The builder can be used again.
          *
          * @throws IllegalArgumentException if a value is out of range
@@ -473,7 +543,8 @@ public record StreamConfig(
                     batchSizeMax,
                     retention,
                     fenceRequired,
-                    eventTimes);
+                    eventTimes,
+                    properties);
         }
     }
 }

@@ -56,6 +56,32 @@ public abstract sealed class StreamException extends DaybookException {
         return this;
     }
 
+    /**
+     * Returns whether this failure means that a writer can never append again.
+     *
+     * @hidden
+     */
+    @Internal
+    public final boolean endsWriter() {
+        return this instanceof Deleted
+                || this instanceof SealedStream
+                || (this instanceof OwnershipLost lost && !lost.mayResume());
+    }
+
+    /**
+     * Copies this failure, which must be OwnershipLost, Deleted or SealedStream, with another outcome.
+     *
+     * @hidden
+     */
+    @Internal
+    public final StreamException withOutcome(Outcome next) {
+        String message = String.valueOf(getMessage());
+        if (this instanceof OwnershipLost lost) {
+            return new OwnershipLost(next, lost.owner(), message, lost.mayResume());
+        }
+        return this instanceof Deleted ? new Deleted(next, message) : new SealedStream(next, message);
+    }
+
     /** Whether a failed operation may have taken effect. */
     public enum Outcome {
         /** The operation had no effect and never will, so it is safe to retry. */
@@ -104,10 +130,28 @@ public abstract sealed class StreamException extends DaybookException {
         private static final long serialVersionUID = 1;
 
         private final transient @Nullable StreamOwner owner;
+        private final boolean mayResume;
 
         public OwnershipLost(Outcome outcome, @Nullable StreamOwner owner, String message) {
+            this(outcome, owner, message, false);
+        }
+
+        /** @hidden */
+        @Internal
+        public OwnershipLost(Outcome outcome, @Nullable StreamOwner owner, String message, boolean mayResume) {
             super(Code.OWNERSHIP_LOST, Advice.REOPEN, outcome, message, null);
             this.owner = owner;
+            this.mayResume = mayResume;
+        }
+
+        /**
+         * Returns whether no other writer is known, as after a recovery by the janitor. Not transmitted by a proxy.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean mayResume() {
+            return mayResume;
         }
 
         /** Returns the new owner of the stream, or null if it is not known. */
@@ -215,15 +259,21 @@ public abstract sealed class StreamException extends DaybookException {
     public static final class Invalid extends StreamException {
         private static final long serialVersionUID = 1;
 
-        private final boolean cursorRewind;
+        private final Detail detail;
 
-        public Invalid(String message) {
-            this(message, false);
+        private enum Detail {
+            NONE,
+            CURSOR_REWIND,
+            CONCURRENT_CHANGE
         }
 
-        private Invalid(String message, boolean cursorRewind) {
+        public Invalid(String message) {
+            this(message, Detail.NONE);
+        }
+
+        private Invalid(String message, Detail detail) {
             super(Code.INVALID, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
-            this.cursorRewind = cursorRewind;
+            this.detail = detail;
         }
 
         /**
@@ -233,7 +283,7 @@ public abstract sealed class StreamException extends DaybookException {
          */
         @Internal
         public static Invalid ofCursorRewind(String message) {
-            return new Invalid(message, true);
+            return new Invalid(message, Detail.CURSOR_REWIND);
         }
 
         /**
@@ -243,7 +293,27 @@ public abstract sealed class StreamException extends DaybookException {
          */
         @Internal
         public boolean isCursorRewind() {
-            return cursorRewind;
+            return detail == Detail.CURSOR_REWIND;
+        }
+
+        /**
+         * Creates the failure for a change of configuration that another one has overtaken.
+         *
+         * @hidden
+         */
+        @Internal
+        public static Invalid ofConcurrentChange(String message) {
+            return new Invalid(message, Detail.CONCURRENT_CHANGE);
+        }
+
+        /**
+         * Returns whether a change of configuration can be retried. This detail is not transmitted by a proxy.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean isConcurrentChange() {
+            return detail == Detail.CONCURRENT_CHANGE;
         }
     }
 
@@ -304,8 +374,27 @@ public abstract sealed class StreamException extends DaybookException {
     public static final class Unavailable extends StreamException {
         private static final long serialVersionUID = 1;
 
+        private final boolean isFinal;
+
         public Unavailable(Outcome outcome, String message, @Nullable Throwable cause) {
+            this(outcome, message, cause, false);
+        }
+
+        /** @hidden */
+        @Internal
+        public Unavailable(Outcome outcome, String message, @Nullable Throwable cause, boolean isFinal) {
             super(Code.UNAVAILABLE, Advice.RETRY, outcome, message, cause);
+            this.isFinal = isFinal;
+        }
+
+        /**
+         * Returns whether the client reports this failure without retrying, because a retry would not help soon.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean isFinal() {
+            return isFinal;
         }
     }
 
@@ -396,9 +485,29 @@ public abstract sealed class StreamException extends DaybookException {
 
         private final long actual;
 
+        private final boolean writerReplaced;
+
         public FenceRejected(long actual, String message) {
+            this(actual, message, false);
+        }
+
+        /** @hidden */
+        @Internal
+        public FenceRejected(long actual, String message, boolean writerReplaced) {
             super(Code.FENCE_REJECTED, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
             this.actual = actual;
+            this.writerReplaced = writerReplaced;
+        }
+
+        /**
+         * Returns whether a proxy has rejected the writer of its client, and not a token. The client reports that as
+         * {@link OwnershipLost}, which inside a proxy means that the proxy itself has lost the stream.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean writerReplaced() {
+            return writerReplaced;
         }
 
         /** Returns the current fencing token of the stream. */

@@ -1,5 +1,7 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
+import io.daybook.base.exec.Futures;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +57,8 @@ public interface StreamWriter {
     /**
      * Sends the queued appends immediately.
      *
-     * @return a future that completes when all earlier appends have succeeded or failed
+     * @return a future that completes when all earlier appends have succeeded or failed. If an ordered writer has
+     *     stopped at one of them, the future fails with {@code Closed}.
      */
     CompletableFuture<Void> flush();
 
@@ -105,6 +108,38 @@ public interface StreamWriter {
     }
 
     /**
+     * Deletes the records before an offset, unless this writer has been replaced. {@link LogStream#truncate} has no
+     * such condition.
+     *
+     * @param offset the first offset to keep; it may depend on earlier appends of this writer
+     * @return a future that completes when the stream is truncated. It fails with {@code OwnershipLost} if another
+     *     writer has taken over, with {@code FenceRejected} if the stream has a larger fencing token than this writer
+     *     has used, and with {@code OffsetBeyondTail} if the offset is after the tail.
+     */
+    default CompletableFuture<Void> truncate(long offset) {
+        return Futures.own(execute(new WriterCommand(WriterCommand.Kind.TRUNCATE, offset, AppendOptions.DEFAULT))
+                .thenRun(() -> {}));
+    }
+
+    /**
+     * Executes a command after the earlier appends, and completes with the tail.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Long> execute(WriterCommand command) {
+        return unsupported("execute " + command.kind());
+    }
+
+    /**
+     * Sets the listener of a proxy's writer, which runs on the stream's loop when a direct writer asks for the stream.
+     *
+     * @hidden
+     */
+    @Internal
+    default void onReleaseRequested(Runnable listener) {}
+
+    /**
      * Closes the current segment and starts a new one.
      *
      * @return a future that completes when appends go to the new segment. It fails with {@code Unsupported} through a
@@ -138,7 +173,8 @@ public interface StreamWriter {
      * stream, and its readers stop after the last record.
      *
      * @return a future that completes when the stream is sealed. It fails with {@code Closed} if the writer was already
-     *     closed.
+     *     closed or has stopped at a failed append, and with {@code OwnershipLost} or {@code FenceRejected} if it was
+     *     replaced. The stream is then not sealed.
      */
     default CompletableFuture<Void> seal() {
         return unsupported("seal streams");

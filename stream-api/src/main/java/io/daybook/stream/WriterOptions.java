@@ -49,7 +49,10 @@ public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal, 
         return new WriterOptions(Mode.WAIT, waitMax);
     }
 
-    /** Returns options for a writer that fences the current owner of the stream, instead of waiting for it. */
+    /**
+     * Returns options for a writer that fences the current writer of the stream, instead of waiting for it. Directly and
+     * through a proxy, no append of the new writer succeeds after that of another writer.
+     */
     public static WriterOptions takingOver() {
         return new WriterOptions(Mode.TAKE_OVER, Duration.ZERO);
     }
@@ -86,7 +89,11 @@ public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal, 
         return new WriterOptions(mode, waitMax, next, ordered);
     }
 
-    /** What opening a writer does if a live process owns the stream. It has no effect through a proxy. */
+    /**
+     * What opening a writer does if a live process owns the stream. Through a proxy, only {@link #TAKE_OVER} opens an
+     * exclusive writer, and writers with the other modes share the stream. {@link #WAIT} waits for a direct writer, and with
+     * {@link #FAIL_IF_OWNED} the appends fail while there is one.
+     */
     public enum Mode {
         /** Fail immediately with {@link StreamException.Owned}. */
         FAIL_IF_OWNED,

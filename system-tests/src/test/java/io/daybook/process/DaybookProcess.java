@@ -107,6 +107,13 @@ final class DaybookProcess implements AutoCloseable {
         return start(withOptions(java, Map.of()), errors, Map.of(), ProcessBuilder.Redirect.PIPE, arguments);
     }
 
+    /** Starts an application from the test classes with a heap of 256 MiB. It exits if it runs out of memory. */
+    static DaybookProcess startProgram(Class<?> main, Path errors, String... arguments) throws IOException {
+        List<String> java = new ArrayList<>(ClassArchive.java());
+        java.addAll(List.of("-Xmx256m", "-XX:+ExitOnOutOfMemoryError", main.getName()));
+        return start(java, errors, Map.of(), ProcessBuilder.Redirect.PIPE, List.of(arguments));
+    }
+
     private static List<String> withOptions(List<String> command, Map<String, String> environment) {
         List<String> java = new ArrayList<>(command);
         java.addAll(List.of(

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.ClusterLayout;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +31,23 @@ public interface NamespaceSource {
      * @param hasStreams whether a stream has ever been created in the namespace
      * @param janitor the name of the elected janitor, which is its URL if it runs in a proxy; null if there is none
      * @param proxies the registered proxies
+     * @param unplaceable some of the streams for whose replication the cluster is too small
      */
     record NamespaceState(
-            String name, boolean hasStreams, @Nullable String janitor, List<RegisteredProxy> proxies) {}
+            String name,
+            boolean hasStreams,
+            @Nullable String janitor,
+            List<RegisteredProxy> proxies,
+            List<UnplaceableStream> unplaceable) {
+        /** Creates the state of a namespace whose streams all fit into the cluster. */
+        public NamespaceState(
+                String name, boolean hasStreams, @Nullable String janitor, List<RegisteredProxy> proxies) {
+            this(name, hasStreams, janitor, proxies, List.of());
+        }
+    }
+
+    /** A stream whose ensemble is larger than the cluster. */
+    record UnplaceableStream(String name, Replication replication) {}
 
     /**
      * The registration of a proxy.

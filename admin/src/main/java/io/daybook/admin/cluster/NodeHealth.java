@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The part of {@link ClusterHealth} that checks ZooKeeper servers, proxies, janitors, versions and certificates. */
+/** The part of {@link ClusterHealth} that checks ZooKeeper servers, proxies, janitors, streams, versions and certificates. */
 final class NodeHealth {
     /** Servers start to log a warning at the same time. */
     private static final Duration CERTIFICATE_WARNING = Duration.ofDays(14);
@@ -33,6 +33,7 @@ final class NodeHealth {
         health.checkCertificates();
         if (state.current()) {
             health.checkJanitors();
+            health.checkReplication();
             health.checkVersions();
         }
         return health.findings;
@@ -104,6 +105,25 @@ final class NodeHealth {
                     .withAdvice(
                             "Start a proxy, or keep this command running:",
                             "daybook cluster janitor --namespace " + names.get(0)));
+        }
+    }
+
+    private void checkReplication() {
+        for (NamespaceState namespace : state.namespaces()) {
+            for (NamespaceSource.UnplaceableStream stream : namespace.unplaceable()) {
+                String sentence =
+                        "Stream %s cannot be written: its replication %s needs %d bookies, but the cluster has %d."
+                                .formatted(
+                                        stream.name(),
+                                        stream.replication(),
+                                        stream.replication().ensemble(),
+                                        state.bookies().size());
+                findings.add(Finding.of(WARNING, "unplaceable-stream", sentence)
+                        .withAdvice(
+                                "Add bookies, or choose a smaller replication:",
+                                "daybook stream config NAME --namespace %s --replication E/Qw/Qa"
+                                        .formatted(namespace.name())));
+            }
         }
     }
 

@@ -44,7 +44,7 @@ public final class Futures {
      */
     public static <T extends @Nullable Object> CompletableFuture<T> own(
             CompletableFuture<T> future, Consumer<T> unwanted) {
-        CompletableFuture<T> own = new CompletableFuture<>();
+        CompletableFuture<T> own = new LoopFuture<>();
         future.whenComplete((value, failure) -> {
             if (failure != null) {
                 own.completeExceptionally(cause(failure));

@@ -49,12 +49,6 @@ import picocli.CommandLine.Option;
                 "Runs a local development cluster until it is interrupted. ZooKeeper, the bookies and a proxy share one process, and other commands find the cluster automatically.",
         footer = {"", "Example: daybook dev --data data --bookies 4"})
 public final class DevCommand implements Callable<Integer> {
-    /**
-     * How long the proxy keeps ownership of an idle stream. The time is short, so that a command that writes without
-     * the proxy does not wait long for the stream.
-     */
-    private static final String IDLE_RELEASE = "1s";
-
     // The standard ports, which the examples in the documentation use.
     private static final int ZOOKEEPER_PORT = 2181;
     private static final int PROXY_PORT = 3180;
@@ -228,7 +222,7 @@ public final class DevCommand implements Callable<Integer> {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("proxy.port", Integer.toString(port));
         flags.put("proxy.kafka.port", Integer.toString(portForKafka));
-        flags.put("proxy.idle-release", IDLE_RELEASE);
+
         flags.put("proxy.admin.folder", directory.toString());
         settings.forEach((key, value) -> {
             if (key.startsWith("proxy.")) {

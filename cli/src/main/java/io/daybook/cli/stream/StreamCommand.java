@@ -18,6 +18,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -224,7 +225,19 @@ public final class StreamCommand extends CommandGroup {
     static final class Info extends SingleStreamCommand {
         @Override
         int run(Namespace namespace) {
-            printStream(namespace.describe(name()).join());
+            LogStream stream = open(namespace);
+            StreamInfo info = stream.describe().join();
+            StreamDetails details = StreamDetails.of(info);
+            if (info.config().txidMode() == TxidMode.APPLICATION) {
+                try {
+                    details = StreamDetails.of(info, stream.txids().join());
+                } catch (CompletionException e) {
+                    // The description is most needed when records cannot be read.
+                    System.err.println("daybook: cannot find the txids: "
+                            + Futures.cause(e).getMessage());
+                }
+            }
+            details.print(output);
             return ExitCode.OK;
         }
     }

@@ -3,9 +3,12 @@ package io.daybook.cli.stream;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.TxidRange;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** The result of {@code stream info}, and of the commands that print a stream after changing it. */
@@ -14,9 +17,12 @@ record StreamDetails(
         String id,
         long head,
         long tail,
+        @Nullable Long firstTxid,
+        @Nullable Long lastTxid,
         String replication,
         String retention,
         @Nullable Boolean eventTimes,
+        @Nullable Map<String, String> properties,
         long epoch,
         String owner,
         boolean sealed,
@@ -52,15 +58,22 @@ record StreamDetails(
             long bytes) {}
 
     static StreamDetails of(StreamInfo info) {
+        return of(info, new TxidRange(OptionalLong.empty(), OptionalLong.empty()));
+    }
+
+    static StreamDetails of(StreamInfo info, TxidRange txids) {
         StreamInfo.TopicPartition topic = info.topic();
         return new StreamDetails(
                 info.name(),
                 info.id().toString(),
                 info.head(),
                 info.tail(),
+                txids.first().isPresent() ? txids.first().getAsLong() : null,
+                txids.last().isPresent() ? txids.last().getAsLong() : null,
                 info.config().replication().toString(),
                 RetentionOptions.text(info.config().retention()),
                 info.config().eventTimes() ? true : null,
+                info.config().properties().isEmpty() ? null : info.config().properties(),
                 info.epoch(),
                 Objects.toString(info.owner(), "none"),
                 info.sealed(),

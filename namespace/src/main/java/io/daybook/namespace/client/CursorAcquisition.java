@@ -43,6 +43,7 @@ final class CursorAcquisition {
     private final String holder;
     private final OptionalLong resumedEpoch;
     private final Supplier<CompletableFuture<Long>> startOffset;
+    private final ConfirmedTail tail;
     private final Loop loop;
     private final Promise<StreamCursor> result;
 
@@ -70,7 +71,9 @@ final class CursorAcquisition {
             String holder,
             OptionalLong resumedEpoch,
             Supplier<CompletableFuture<Long>> startOffset,
+            ConfirmedTail tail,
             Loop loop) {
+        this.tail = tail;
         this.nodes = nodes;
         this.stream = stream;
         this.name = name;
@@ -187,7 +190,7 @@ final class CursorAcquisition {
     }
 
     private void hold(CursorRecord record, CursorNodes.Version version) {
-        HeldCursor cursor = HeldCursor.start(nodes, stream, name, record, version, loop);
+        HeldCursor cursor = HeldCursor.start(nodes, stream, name, record, version, tail, loop);
         if (!result.complete(cursor)) {
             cursor.close();
         }

@@ -16,6 +16,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +44,7 @@ final class HeldCursor implements StreamCursor {
     private final StreamId stream;
     private final StreamName name;
     private final Loop loop;
+    private final ConfirmedTail tail;
     private final long leaseEpoch;
     private final long leaseNanos;
     private final PeriodicTask holderCheck;
@@ -60,6 +62,11 @@ final class HeldCursor implements StreamCursor {
     private boolean writing;
     private boolean releasing;
 
+    /** Whether a move waits for a query of the tail. Later requests then wait in {@link #delayed}. */
+    private boolean checkingTail;
+
+    private final ArrayDeque<Runnable> delayed = new ArrayDeque<>(0);
+
     /** The callers that wait for the next write. */
     private List<Promise<Void>> waiting = new ArrayList<>();
 
@@ -74,7 +81,9 @@ final class HeldCursor implements StreamCursor {
             StreamName name,
             CursorRecord written,
             CursorNodes.Version version,
+            ConfirmedTail tail,
             Loop loop) {
+        this.tail = tail;
         this.nodes = nodes;
         this.stream = stream;
         this.name = name;
@@ -102,8 +111,10 @@ final class HeldCursor implements StreamCursor {
             StreamName name,
             CursorRecord written,
             CursorNodes.Version version,
+            ConfirmedTail tail,
             Loop loop) {
-        HeldCursor cursor = new HeldCursor(nodes, stream, name, written, version, loop);
+        HeldCursor cursor = new HeldCursor(nodes, stream, name, written, version, tail, loop);
+        tail.trackUntil(cursor.closed);
         cursor.scheduleHeartbeat(cursor.leaseNanos / 3);
         // The cursor may have been taken over before the watch was set.
         cursor.holderCheck.trigger();
@@ -160,11 +171,20 @@ final class HeldCursor implements StreamCursor {
     private CompletableFuture<Void> submit(Consumer<Promise<Void>> request) {
         Promise<Void> result = loop.promise();
         try {
-            loop.execute(() -> request.accept(result));
+            loop.execute(() -> {
+                delayed.add(() -> request.accept(result));
+                runDelayed();
+            });
         } catch (RejectedExecutionException loopEnded) {
             return CompletableFuture.failedFuture(released());
         }
         return result;
+    }
+
+    private void runDelayed() {
+        while (!checkingTail && !delayed.isEmpty()) {
+            delayed.remove().run();
+        }
     }
 
     private void move(long offset, boolean mayGoBack, Promise<Void> result) {
@@ -179,6 +199,17 @@ final class HeldCursor implements StreamCursor {
             result.completeExceptionally(StreamException.Invalid.ofCursorRewind(
                     "cannot commit offset %d: cursor '%s' is at offset %d; reset it to go back"
                             .formatted(offset, name, requestedOffset)));
+        } else if (offset > requestedOffset && !tail.covers(offset)) {
+            checkingTail = true;
+            Futures.whenDone(tail.require(offset, name.value()), loop, (confirmed, failure) -> {
+                checkingTail = false;
+                if (failure == null) {
+                    move(offset, mayGoBack, result);
+                } else {
+                    result.completeExceptionally(failure);
+                }
+                runDelayed();
+            });
         } else {
             requestedOffset = offset;
             enqueue(result);

@@ -2,6 +2,7 @@ package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
@@ -16,6 +17,7 @@ import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -27,6 +29,8 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -35,6 +39,8 @@ import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
+import io.daybook.stream.writer.ConditionalTruncation;
+import io.daybook.stream.writer.ReplicationCheck;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,12 +48,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A handle of one stream, which implements all operations on that stream. The stream was found by name, but operations
@@ -65,6 +74,7 @@ record NamedStream(
         StreamId id,
         OptionalLong nameVersion)
         implements LogStream {
+    private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff FENCE_BACKOFF = Backoff.fixed(Duration.ofMillis(200));
     private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(30);
@@ -83,9 +93,19 @@ record NamedStream(
     }
 
     @Override
+    public CompletableFuture<TxidRange> txids() {
+        return lifecycle.callOn(streamLoop(), () -> txidQuery().range());
+    }
+
+    @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
+        return openWriter(options, WriterClaim.NEW);
+    }
+
+    @Override
+    public CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
         Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
-        return lifecycle.call(result -> newWriter(options), StreamWriter::close);
+        return lifecycle.call(result -> newWriter(options, claim), StreamWriter::close);
     }
 
     @Override
@@ -143,7 +163,25 @@ record NamedStream(
     @Override
     public CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
         Objects.requireNonNull(change, "change must not be null");
-        return changeAndDescribe(() -> directory().configure(streamName(), id, change, nameVersion));
+        return changeAndDescribe(() -> loop().<OptionalInt>adopt(
+                        ReplicationCheck.clusterSize(components.ledgers(), loop()))
+                .thenCompose(bookies -> directory()
+                        .configure(
+                                streamName(),
+                                id,
+                                current -> checked(current, change.apply(current), bookies),
+                                nameVersion)));
+    }
+
+    /** Rejects a new replication for which the cluster is too small, because an open writer could not apply it. */
+    private StreamConfig checked(StreamConfig current, StreamConfig next, OptionalInt bookies) {
+        String problem = next == null || next.replication().equals(current.replication())
+                ? null
+                : ReplicationCheck.problem(name, next.replication(), bookies);
+        if (problem != null) {
+            throw new StreamException.Invalid(problem);
+        }
+        return next;
     }
 
     @Override
@@ -190,17 +228,46 @@ record NamedStream(
 
     /** Opens a writer. Must be called on the main loop. */
     CompletableFuture<StreamWriter> newWriter(WriterOptions options) {
+        return newWriter(options, WriterClaim.NEW);
+    }
+
+    private CompletableFuture<StreamWriter> newWriter(WriterOptions options, WriterClaim claim) {
+        ConditionalTruncation truncation =
+                (offset, condition) -> components.deletion().truncateIf(condition, id, offset);
         return checkClock()
-                .thenCompose(ready -> components.writers().open(id, options))
-                .thenApply(lifecycle::trackWriter);
+                .thenCompose(ready -> components.writers().open(id, options, claim, truncation))
+                .thenApply(writer -> {
+                    writer.closed().exceptionally(failure -> {
+                        if (Futures.cause(failure) instanceof StreamException.Unavailable unavailable
+                                && unavailable.isFinal()) {
+                            components.unplaceable().add(id, loop());
+                        }
+                        return null;
+                    });
+                    return lifecycle.trackWriter(writer);
+                });
+    }
+
+    /** Warns if the cluster is too small for a new stream. That is no error, because more bookies may be about to start. */
+    Promise<Void> reportIfUnplaceable(StreamConfig config) {
+        return ReplicationCheck.clusterSize(components.ledgers(), loop()).thenCompose(bookies -> {
+            String problem = ReplicationCheck.problem(name, config.replication(), bookies);
+            if (problem == null) {
+                return loop().completed(null);
+            }
+            LOG.warn("appends will fail: {}", problem);
+            return components.unplaceable().add(id, loop());
+        });
     }
 
     /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
         StreamReaders readers = components.readers();
-        CompletableFuture<StreamReader> opened = start.kind() == StartPosition.Kind.CURSOR
-                ? offsetOf(start).thenCompose(offset -> readers.open(id, StartPosition.offset(offset), options))
-                : readers.open(id, start, options);
+        CompletableFuture<StreamReader> opened =
+                start.kind() == StartPosition.Kind.CURSOR || start.kind() == StartPosition.Kind.EXACT_TXID
+                        ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
+                                .thenCompose(offset -> readers.open(id, StartPosition.offset(offset), options))
+                        : readers.open(id, start, options);
         return opened.thenApply(lifecycle::trackReader);
     }
 
@@ -221,7 +288,7 @@ record NamedStream(
                     Supplier<CompletableFuture<Long>> start =
                             () -> options.start().kind() == StartPosition.Kind.HEAD
                                     ? streamLoop.completed(metadata.head())
-                                    : offsetOf(options.start());
+                                    : offsetOf(options.start(), false);
                     Promise<StreamCursor> acquired = new CursorAcquisition(
                                     components.cursors(),
                                     id,
@@ -230,6 +297,7 @@ record NamedStream(
                                     holder,
                                     resumedEpoch,
                                     start,
+                                    new ConfirmedTail(components.readers(), id, streamLoop),
                                     streamLoop)
                             .start();
                     call.whenComplete((value, failure) -> acquired.cancel(false));
@@ -243,6 +311,22 @@ record NamedStream(
 
     /** Resolves a position to the offset that it currently refers to. */
     private CompletableFuture<Long> offsetOf(StartPosition position) {
+        return offsetOf(position, true);
+    }
+
+    /** @param allowsTruncated whether an exact txid may be before the head */
+    private CompletableFuture<Long> offsetOf(StartPosition position, boolean allowsTruncated) {
+        if (position.kind() == StartPosition.Kind.EXACT_TXID) {
+            // The tail can only grow and the head can only advance, so one is checked before the search, and the other
+            // after it.
+            long txid = position.value();
+            return txidQuery()
+                    .requireExact(txid, true)
+                    .thenCompose(reached -> offsetOf(StartPosition.txid(txid)))
+                    .thenCompose(offset -> allowsTruncated
+                            ? CompletableFuture.completedFuture(offset)
+                            : txidQuery().requireExact(txid, false).thenApply(exact -> offset));
+        }
         String cursor = position.cursor();
         if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
             return components.readers().resolve(id, position);
@@ -287,7 +371,7 @@ record NamedStream(
     Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
         Deadline deadline = Deadline.after(loop().clock(), FENCE_TIMEOUT);
         return Async.forEach(loop(), deleted.unended(), 1, segment -> fence(segment, deadline))
-                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of())));
+                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of(), OptionalLong.empty())));
     }
 
     private Promise<Void> fence(SegmentInfo segment, Deadline deadline) {
@@ -340,6 +424,10 @@ record NamedStream(
                 tail.offset(),
                 segments,
                 TopicMetadata.describe(metadata));
+    }
+
+    private TxidQuery txidQuery() {
+        return new TxidQuery(components.readers(), id, streamLoop());
     }
 
     private StreamName streamName() {

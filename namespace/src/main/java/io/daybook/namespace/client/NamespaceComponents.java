@@ -10,6 +10,7 @@ import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.namespace.metadata.TopicDirectory;
 import io.daybook.namespace.metadata.TopicLookups;
+import io.daybook.namespace.metadata.UnplaceableStreams;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.reader.StreamReaders;
@@ -26,6 +27,7 @@ import java.util.List;
  * @param names lists stream names
  * @param system creates and lists system streams
  * @param cursors stores cursors
+ * @param unplaceable lists the streams for which the cluster is too small
  * @param deletion executes truncate and force-close
  * @param clock the local clock, checked against the clock of the metadata store
  * @param writers opens writers
@@ -41,6 +43,7 @@ record NamespaceComponents(
         NameListing names,
         SystemDirectory system,
         CursorNodes cursors,
+        UnplaceableStreams unplaceable,
         RecordDeletion deletion,
         ClusterClock clock,
         StreamWriters writers,

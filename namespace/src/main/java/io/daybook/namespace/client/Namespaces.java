@@ -28,6 +28,7 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.namespace.metadata.TopicDirectory;
 import io.daybook.namespace.metadata.TopicLookups;
+import io.daybook.namespace.metadata.UnplaceableStreams;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
@@ -318,6 +319,7 @@ public final class Namespaces {
                 new NameListing(store, layout, loop),
                 new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),
+                new UnplaceableStreams(store, layout),
                 new RecordDeletion(
                         store, layout, streamNodes, ledgers, config.writer().upkeep(), clusterClock, loop),
                 clusterClock,

@@ -22,6 +22,7 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -55,6 +56,11 @@ final class StoredNamespace extends ResolvingNamespace {
     }
 
     @Override
+    public ClientMemory memory() {
+        return components.readers().memory();
+    }
+
+    @Override
     public Metrics metrics() {
         return components.ledgers().metrics();
     }
@@ -74,8 +80,10 @@ final class StoredNamespace extends ResolvingNamespace {
     public CompletableFuture<LogStream> createAtVersion(String name, StreamConfig config, OptionalLong nameVersion) {
         Objects.requireNonNull(name, "the stream name must not be null");
         Objects.requireNonNull(config, "config must not be null; use StreamConfig.DEFAULT");
-        return lifecycle.call(() ->
-                directory.create(new StreamName(name), config, nameVersion).thenApply(id -> handle(name, id)));
+        return lifecycle.call(() -> directory
+                .create(new StreamName(name), config, nameVersion)
+                .thenApply(id -> handle(name, id))
+                .thenCompose(stream -> stream.reportIfUnplaceable(config).thenApply(reported -> stream)));
     }
 
     @Override

@@ -121,6 +121,11 @@ public record NamespaceLayout(String root) {
         return root + "/truncated";
     }
 
+    /** Returns the directory with the ids of streams whose replication needs more bookies than the cluster had. */
+    public String unplaceable() {
+        return root + "/unplaceable";
+    }
+
     public String trashDirectory() {
         return root + "/trash";
     }

@@ -26,6 +26,8 @@ import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,11 +72,17 @@ public final class RecordDeletion {
      * {@link TruncationQueue} in the same transaction. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> truncate(StreamId stream, long offset) {
+        return truncateIf(metadata -> null, stream, offset);
+    }
+
+    /** Truncates a stream as {@link #truncate} does, unless {@code condition} returns a failure for its metadata. */
+    public Promise<Void> truncateIf(
+            Function<StreamMetadata, @Nullable StreamException> condition, StreamId stream, long offset) {
         StreamMetadataHandle handle = new StreamMetadataHandle(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
         return Async.on(loop, () -> handle.read(deadline()))
                 .thenCompose(before -> handle.change(
-                                mutations.truncate(offset, clock.latestMillis()), deadline(), () -> true)
+                                mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
                         .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
 

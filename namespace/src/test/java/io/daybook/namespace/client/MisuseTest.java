@@ -43,6 +43,8 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -232,6 +234,9 @@ class MisuseTest {
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
                 Map.entry(StreamConfig.class, () -> StreamConfig.DEFAULT),
                 Map.entry(WriterOptions.class, () -> WriterOptions.DEFAULT),
+                Map.entry(WriterClaim.class, () -> WriterClaim.NEW),
+                Map.entry(
+                        WriterCommand.class, () -> WriterCommand.of(WriterCommand.Kind.BARRIER, AppendOptions.DEFAULT)),
                 Map.entry(
                         StartPosition.class,
                         () -> StartPosition.token(new PositionToken(bystanderReader.stream(), 0, 0, 0))),
@@ -296,8 +301,10 @@ class MisuseTest {
         } else if (type == Loop.class) {
             all.add(foreignLoop);
         } else if (type instanceof ParameterizedType generic && generic.getRawType() == List.class) {
-            all.addAll(
-                    List.of(List.of(), Collections.singletonList(null), Arrays.asList(((List<?>) valid).get(0), null)));
+            all.addAll(List.of(
+                    List.of(),
+                    Collections.singletonList(null),
+                    Arrays.asList(((List<?>) valid).stream().findFirst().orElse(null), null)));
         } else if (type instanceof ParameterizedType generic && generic.getRawType() == Map.class) {
             all.add(Collections.singletonMap("key", null));
             all.add(Collections.singletonMap(null, new byte[1]));

@@ -14,6 +14,7 @@ import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Route;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
@@ -37,6 +38,7 @@ import io.daybook.proxy.proto.RenameRequest;
 import io.daybook.proxy.proto.ResolveRequest;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TailRequest;
+import io.daybook.proxy.proto.TakeOverRequest;
 import io.daybook.proxy.proto.TakeRequest;
 import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.proto.WatchRequest;
@@ -139,6 +141,18 @@ class OperationsMatrixTest {
                 Permission.CREATE,
                 CreateRequest.newBuilder().setStream("orders/../x").build());
         row(AdminGrpc.getDescribeMethod(), Permission.DESCRIBE, stream);
+        row(DataGrpc.getTxidsMethod(), Permission.DESCRIBE, stream);
+        row(
+                DataGrpc.getTakeOverMethod(),
+                Permission.APPEND,
+                TakeOverRequest.newBuilder().setStream(STREAM).build());
+        row(
+                DataGrpc.getCommandMethod(),
+                Permission.TRUNCATE,
+                CommandRequest.newBuilder()
+                        .setStream(STREAM)
+                        .setKind(CommandRequest.Kind.TRUNCATE)
+                        .build());
         rowEverywhere(AdminGrpc.getListMethod(), Permission.DESCRIBE, ListRequest.getDefaultInstance());
         row(AdminGrpc.getWatchMethod(), null, WatchRequest.getDefaultInstance());
         row(
@@ -200,6 +214,7 @@ class OperationsMatrixTest {
         REQUESTS.put("POST /orders%2Fnone/records", new Row(Permission.APPEND, false, none));
         REQUESTS.put("POST /orders%2Fnone:truncate", new Row(Permission.TRUNCATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:seal", new Row(Permission.OWN, false, none));
+        REQUESTS.put("GET /orders%2Fnone:txids", new Row(Permission.DESCRIBE, false, none));
         REQUESTS.put("POST /orders%2Fnone:ticket", new Row(Permission.READ, false, none));
         REQUESTS.put("PATCH /orders%2Fnone", new Row(Permission.CREATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:rename", new Row(Permission.DELETE, false, none));

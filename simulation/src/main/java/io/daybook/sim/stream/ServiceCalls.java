@@ -8,6 +8,7 @@ import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -15,10 +16,15 @@ import java.util.function.Supplier;
  * messages to a dead process are dropped.
  */
 final class ServiceCalls {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
     private final SimWorld world;
     private final SimRandom random;
     private final Loop service;
     private int requestCount;
+
+    // Whether the process of a loop is cut off from the service.
+    private Predicate<Loop> cutOff = loop -> false;
 
     ServiceCalls(SimWorld world) {
         this.world = world;
@@ -29,6 +35,15 @@ final class ServiceCalls {
     /** Returns the number of requests so far. */
     int requestCount() {
         return requestCount;
+    }
+
+    /** Makes the requests of the selected loops time out. */
+    void cutOff(Predicate<Loop> loops) {
+        cutOff = loops;
+    }
+
+    boolean isCutOff(Loop loop) {
+        return cutOff.test(loop);
     }
 
     SimRandom random() {
@@ -59,6 +74,13 @@ final class ServiceCalls {
             return response;
         }
         requestCount++;
+        if (isCutOff(caller)) {
+            caller.schedule(
+                    TIMEOUT.toNanos(),
+                    () -> response.completeExceptionally(new LedgerException.TimedOut(
+                            LedgerException.Outcome.UNKNOWN, "the bookies do not respond")));
+            return response;
+        }
         runAtService(() -> {
             try {
                 T value = request.get();

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +67,11 @@ final class SimLedgers {
     /** Returns a client that calls {@code afterWrite} each time it has sent a request that changes a ledger. */
     LedgerClient client(Loops loops, Runnable afterWrite) {
         return new Client(loops, afterWrite);
+    }
+
+    /** Makes the appends and other requests of the selected loops fail. An append may still arrive. */
+    void cutOff(Predicate<Loop> loops) {
+        calls.cutOff(loops);
     }
 
     void failCreates(int n) {
@@ -376,7 +382,9 @@ final class SimLedgers {
             open++;
             unacknowledgedBytes += bytes.length;
             length += bytes.length;
-            if (calls.random().below(1000) < appendFailurePerMille) {
+            if (calls.isCutOff(loop)) {
+                injectFailure(calls.random().flip());
+            } else if (calls.random().below(1000) < appendFailurePerMille) {
                 boolean arrived = calls.random().below(2) == 0;
                 calls.runAtClient(loop, () -> injectFailure(arrived));
             }

@@ -13,6 +13,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +37,9 @@ class CursorCommitTest {
     @BeforeEach
     void acquire() {
         stream = world.await(namespace.create("s"));
+        StreamReader reader = TestCursors.fill(world, namespace, 100);
         cursor = world.await(stream.openCursor("c", LONG_LEASE));
+        reader.close();
         world.sim.runFor(Duration.ofSeconds(2));
         writes = 0;
         world.metadataReads = 0;
@@ -121,11 +124,11 @@ class CursorCommitTest {
         }
         world.await(cursor.release());
 
-        assertThat(offsetOf("at-tail", StartPosition.tail())).isEqualTo(5);
-        assertThat(offsetOf("last-two", StartPosition.last(2))).isEqualTo(3);
-        assertThat(offsetOf("copy", StartPosition.cursor("last-two"))).isEqualTo(3);
-        assertThat(offsetOf("c", StartPosition.offset(99))).isZero();
-        assertThatThrownBy(() -> offsetOf("beyond", StartPosition.offset(99)))
+        assertThat(offsetOf("at-tail", StartPosition.tail())).isEqualTo(105);
+        assertThat(offsetOf("last-two", StartPosition.last(2))).isEqualTo(103);
+        assertThat(offsetOf("copy", StartPosition.cursor("last-two"))).isEqualTo(103);
+        assertThat(offsetOf("c", StartPosition.offset(999))).isZero();
+        assertThatThrownBy(() -> offsetOf("beyond", StartPosition.offset(999)))
                 .isInstanceOf(StreamException.OffsetBeyondTail.class);
     }
 

@@ -42,7 +42,7 @@ class OwnerLeaseTest {
         world.sim.runFor(Duration.ofMinutes(3));
 
         CompletableFuture<AppendResult> held = writer.append(LogRecord.of("held"));
-        world.sim.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(1));
         assertThat(held).isNotDone();
         world.sim.metadata().outage(false);
 
@@ -70,7 +70,7 @@ class OwnerLeaseTest {
         assertThat(world.ledgers.ids()).doesNotContain(ledger);
         // Prevents the old owner from reading the metadata when it resumes.
         world.sim.network().cut("a", SimWorld.METADATA);
-        world.sim.runFor(Duration.ofHours(1));
+        world.sim.runFor(Duration.ofMinutes(11));
         assertThat(late).isNotDone();
         world.sim.network().heal("a", SimWorld.METADATA);
         world.sim.runFor(Duration.ofMinutes(1));

@@ -161,6 +161,7 @@ class PositionsTest {
     @ValueSource(ints = {0, 1, 2})
     void givesRecreatedCursorToLatestHolder(int commits) {
         world.await(namespace.create("s", SMALL_SEGMENTS));
+        TestCursors.fill(world, namespace, 20);
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         for (int i = 0; i < commits; i++) {
             world.await(old.commit(10));
@@ -198,8 +199,7 @@ class PositionsTest {
     void truncatesNothingForCursorBeyondTail() {
         world.await(namespace.create("s", SMALL_SEGMENTS));
         world.await(world.await(namespace.openWriter("s")).append(LogRecord.of("x")));
-        StreamCursor cursor = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
-        world.await(cursor.reset(1_000));
+        TestCursors.storeBeyondTail(world, namespace, 1_000);
 
         assertThatThrownBy(() -> world.await(namespace.truncate("s", StartPosition.cursor("c"))))
                 .isInstanceOf(StreamException.OffsetBeyondTail.class);

@@ -148,6 +148,7 @@ class StreamIdentityTest {
     @Test
     void rejectsOldHolderOfRecreatedCursorWithSameVersion() {
         world.await(namespace.create("s"));
+        TestCursors.fill(world, namespace, 120);
         CursorOptions idle = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
         StreamCursor old = world.await(namespace.openCursor("s", "c", idle));
         commitRepeatedly(old);

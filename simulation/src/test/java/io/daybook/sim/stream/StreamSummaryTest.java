@@ -108,7 +108,7 @@ final class StreamSummaryTest {
     @Test
     void reportsNoLagForACursorBeyondTheTail() {
         append(1);
-        commit(producer, "c", 5);
+        TestCursors.storeBeyondTail(world, producer, 5);
 
         assertThat(summary().lagMax()).isZero();
         assertThat(oldestUnread()).isEmpty();

@@ -26,6 +26,7 @@ class UnreadableCursorTest {
     @BeforeEach
     void take() {
         stream = world.await(namespace.create("s", StreamConfig.DEFAULT));
+        TestCursors.fill(world, namespace, 1);
         cursor = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
     }
 

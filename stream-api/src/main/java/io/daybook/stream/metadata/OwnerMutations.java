@@ -4,6 +4,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamOwner;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.record.TailState;
 import java.util.List;
@@ -24,16 +25,35 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Makes this process the owner. Succeeds only if the stream's epoch is still the one before {@link #epoch}. */
     public Mutation claim() {
-        return new Change("claim", true, this::isOwner, current -> ownedBy(current, self)) {
+        return claim(WriterClaim.NEW);
+    }
+
+    /** Claims the stream as {@link #claim()} does, and records its leader according to {@code role}. */
+    public Mutation claim(WriterClaim role) {
+        UnaryOperator<StreamMetadata> claim =
+                current -> ownedBy(current, self).with(next -> next.stored = Leadership.claimed(current, role, self));
+        return new Change("claim", true, this::isOwner, claim) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
                 StreamException ended = endedRefusal(metadata);
-                if (ended != null || metadata.epoch() == epoch - 1) {
+                // A proxy can remove the leader without raising the epoch.
+                boolean replaced =
+                        role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
+                if (ended != null || (metadata.epoch() == epoch - 1 && !replaced)) {
                     return ended;
                 }
                 return ownershipLost(metadata);
             }
         };
+    }
+
+    /** Removes the leader, so that the clients of this proxy share the stream. */
+    public Mutation endLeadership() {
+        return requiringOwnership(
+                "end-leadership",
+                current -> !current.stored().hasLeader(),
+                current -> current.with(next ->
+                        next.stored = next.stored.toBuilder().clearLeader().build()));
     }
 
     /** Adds a prepared segment in state NEXT, in which the writer will continue after the next roll. */
@@ -175,10 +195,11 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     private StreamException ownershipLost(StreamMetadata metadata) {
         @Nullable StreamOwner owner = metadata.owner();
+        boolean evicted = owner == null && metadata.epoch() == epoch;
         return new StreamException.OwnershipLost(
                 Outcome.NOT_APPLIED,
                 owner,
-                owner == null && metadata.epoch() == epoch
+                evicted
                         ? "stream %s: epoch %d of this writer has ended, because the writer released the stream or lost its metadata session; open a new writer to continue"
                                 .formatted(metadata.name(), epoch)
                         : "stream %s: epoch %d of this writer has ended, epoch %d belongs to %s; open a new writer to continue"
@@ -186,7 +207,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                                         metadata.name(),
                                         epoch,
                                         metadata.epoch(),
-                                        owner == null ? "a writer that has closed since" : owner));
+                                        owner == null ? "a writer that has closed since" : owner),
+                evicted || Leadership.isStillLeader(metadata, epoch));
     }
 
     /**

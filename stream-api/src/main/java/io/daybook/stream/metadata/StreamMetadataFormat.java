@@ -345,7 +345,9 @@ public final class StreamMetadataFormat {
                 .setMaxRecordBytes(config.recordSizeMax().bytes())
                 .setMaxBatchBytes(config.batchSizeMax().bytes())
                 .setRequireFence(config.fenceRequired())
-                .setEventTimes(config.eventTimes());
+                .setEventTimes(config.eventTimes())
+                .clearProperties()
+                .putAllProperties(config.properties());
         if (stored.hasRetention() || !config.retention().equals(Retention.FOREVER)) {
             builder.setRetention(retention(config.retention(), stored.getRetention()));
         }
@@ -386,7 +388,8 @@ public final class StreamMetadataFormat {
                         s.getRetention().getInterest(),
                         DataSize.bytes(s.getRetention().getHardCapBytes())),
                 s.getRequireFence(),
-                s.getEventTimes());
+                s.getEventTimes(),
+                s.getPropertiesMap());
     }
 
     private static DigestType digest(int number) {

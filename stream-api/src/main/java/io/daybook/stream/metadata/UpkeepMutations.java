@@ -7,10 +7,12 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.record.TailState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,19 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                         next.drop(segment, notBefore(segment, nowMillis), !segment.closedByRecovery());
                     }
                 }));
+    }
+
+    /** Truncates as {@link #truncate} does, unless {@code condition} returns a failure for the current metadata. */
+    public Mutation truncateIf(
+            Function<StreamMetadata, @Nullable StreamException> condition, long offset, long nowMillis) {
+        Mutation truncation = truncate(offset, nowMillis);
+        return new MaintenanceMutation("truncate", truncation::done, truncation::apply) {
+            @Override
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                StreamException deleted = super.refusal(metadata);
+                return deleted != null ? deleted : condition.apply(metadata);
+            }
+        };
     }
 
     /**
@@ -149,6 +164,21 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 current -> current.with(next -> next.owner = null));
     }
 
+    /** Asks the proxy that owned the stream in {@code seen} to release it. */
+    public static Mutation requestRelease(StreamMetadata seen) {
+        int requests = Leadership.releaseRequests(seen);
+        return new MaintenanceMutation(
+                "request-release",
+                current -> current.epoch() != seen.epoch()
+                        || current.owner() == null
+                        || Leadership.releaseRequests(current) != requests,
+                current -> current.with(next -> {
+                    StreamRecord.Builder stored = next.stored.toBuilder();
+                    stored.getOwnerBuilder().setReleaseRequests(requests + 1);
+                    next.stored = stored.build();
+                }));
+    }
+
     /**
      * Ends the recovered segments of a stream without an owner. Does nothing if the stream has been claimed since
      * {@code epoch}, because the new owner recovers them.
@@ -244,7 +274,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 if (metadata.config().equals(before) || metadata.config().equals(after)) {
                     return super.refusal(metadata);
                 }
-                return new StreamException.Invalid(
+                return StreamException.Invalid.ofConcurrentChange(
                         "another request has changed the configuration of stream %s; read it again and retry"
                                 .formatted(metadata.name()));
             }

@@ -6,6 +6,8 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.memory.ClientMemory;
+import io.daybook.stream.memory.ReaderAccount;
 import io.daybook.stream.record.RecordBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * next fetch starts when a quarter of it is free. A batch is decoded only when the consumer reaches it, because it is
  * smaller in encoded form.
  *
+ * <p>The client's memory budget limits the buffer further. A reader without space fetches only for a waiting read,
+ * decodes only a part of a batch, and discards the rest, which it fetches again later.
+ *
  * <p>Owns the buffered batches. Thread safety: confined to the reader's loop.
  */
 final class ReadAhead {
@@ -28,10 +33,29 @@ final class ReadAhead {
     private final Listener listener;
     private final Set<Gap.Reason> skipped;
     private final ReaderMetrics metrics;
+    private final ReaderAccount account;
 
     private @Nullable SegmentCursor cursor;
     private boolean fetching;
-    private final ArrayDeque<RecordBatch> batches = new ArrayDeque<>();
+    private final ArrayDeque<Fetched> batches = new ArrayDeque<>();
+
+    // The size of the last fetched batch, as an estimate for the next.
+    private long lastBatchBytes;
+
+    // Whether fetching waits for memory, or for a read.
+    private boolean paused;
+
+    // Whether the buffer was fetched for a read that has timed out since. Discarding it would starve a polling reader.
+    private boolean awaited;
+
+    // How often buffered batches have been discarded.
+    private int discards;
+
+    // The heap that the decoded records use.
+    private long decodedBytes;
+
+    // The heap that the result of the last read uses.
+    private long pageBytes;
     // The total size of the buffered batches.
     private long bufferedBytes;
     // The offset after the last fetched batch.
@@ -62,7 +86,9 @@ final class ReadAhead {
             Listener listener,
             long offset,
             Set<Gap.Reason> skipped,
-            ReaderMetrics metrics) {
+            ReaderMetrics metrics,
+            ReaderAccount account) {
+        this.account = account;
         this.metrics = metrics;
         this.skipped = skipped;
         this.config = config;
@@ -72,8 +98,20 @@ final class ReadAhead {
         this.offset = offset;
     }
 
+    /** A buffered batch, with the cursor and the first entry of the fetch that returned it. */
+    private record Fetched(RecordBatch batch, SegmentCursor cursor, long entry) {}
+
     /** Callbacks, invoked on the reader's loop. */
     interface Listener {
+        /** Returns whether a read waits for records. */
+        boolean isWaiting();
+
+        /** Returns whether buffered batches could be fetched again. */
+        boolean mayDiscard();
+
+        /** Called when the position has moved back, and the cursor was closed. The listener must provide another. */
+        void onDiscarded();
+
         void onReady();
 
         /** Called when the cursor has reached the end of its segment. The listener must provide the next cursor. */
@@ -105,18 +143,26 @@ final class ReadAhead {
     /** Starts a fetch if enough of the buffer is free. */
     void fill() {
         SegmentCursor from = cursor;
+        paused = false;
         if (from == null || fetching) {
             return;
         }
+        long allowance = account.allowance();
         // Fetch a quarter at a time. One fetch is then in flight while earlier ones are consumed, and no fetch is tiny.
-        long fetchBytes = Math.max(1, config.readAheadSize().bytes() / QUARTERS);
+        long fetchBytes = Math.max(1, Math.min(config.readAheadSize().bytes(), allowance / 2) / QUARTERS);
         int fetchEntries = Math.max(1, config.readAheadEntries() / QUARTERS);
         boolean hasSpace = config.readAheadSize().bytes() - bufferedBytes >= fetchBytes
                 && config.readAheadEntries() - batches.size() >= fetchEntries;
         if (!hasSpace && !batches.isEmpty()) {
             return;
         }
+        boolean needed = batches.isEmpty() && listener.isWaiting();
+        paused = !needed && heldBytes() + Math.max(fetchBytes, lastBatchBytes) > allowance;
+        if (paused) {
+            return;
+        }
         fetching = true;
+        long entry = from.nextEntry();
         Futures.whenDone(from.fetch(fetchEntries, fetchBytes, config.pollTimeout()), loop, (chunk, failure) -> {
             if (from != cursor) {
                 // The cursor was replaced while the fetch was in flight.
@@ -136,17 +182,21 @@ final class ReadAhead {
                     // The cursor has skipped unreadable entries.
                     skip(batch.header().baseOffset(), chunk.missing());
                 }
-                batches.add(batch);
+                batches.add(new Fetched(batch, from, entry));
+                lastBatchBytes = batch.size();
                 addBufferedBytes(batch.size());
                 position = batch.header().endOffset();
             }
+            int discardsBefore = discards;
             if (!chunk.batches().isEmpty()) {
                 RecordBatch last = chunk.batches().get(chunk.batches().size() - 1);
                 metrics.recordLag(loop.clock().millis() - last.header().timestamp());
+                awaited = needed;
                 listener.onReady();
+                trim();
             }
-            if (from != cursor) {
-                // The listener has closed or replaced the cursor.
+            if (from != cursor || discards != discardsBefore) {
+                // The cursor has been closed, replaced or moved back.
                 return;
             }
             if (chunk.ended()) {
@@ -174,6 +224,69 @@ final class ReadAhead {
         metrics.ahead.add(delta);
     }
 
+    private long heldBytes() {
+        return bufferedBytes + decodedBytes + pageBytes;
+    }
+
+    /** Returns whether fetching waits for memory or for a read, so that a lack of progress is no stall. */
+    boolean isPaused() {
+        return paused;
+    }
+
+    /** Notes that the application has started another read, and no longer needs the result of the last one. */
+    void onRead() {
+        pageBytes = 0;
+    }
+
+    /** Discards buffered records if the reader is well above its allowance, and updates its account. */
+    void trim() {
+        long allowance = account.allowance();
+        if (heldBytes() > allowance + allowance / 2
+                && !awaited
+                && gaps.isEmpty()
+                && putBack.isEmpty()
+                && listener.mayDiscard()) {
+            if (decodedBytes > allowance) {
+                clearDecoded();
+            }
+            discardFrom(taken < records.size() ? records.get(records.size() - 1).offset() + 1 : offset);
+        }
+        account.set(heldBytes());
+    }
+
+    private void discardFrom(long from) {
+        if (from >= position) {
+            return;
+        }
+        Fetched first = batches.peek();
+        boolean inCursor = first != null
+                && first.cursor() == cursor
+                && !fetching
+                && first.batch().header().baseOffset() <= from;
+        releaseBatches();
+        position = from;
+        discards++;
+        if (first != null && inCursor) {
+            first.cursor().rewind(first.entry(), from);
+            fill();
+        } else {
+            closeCursor();
+            listener.onDiscarded();
+        }
+    }
+
+    private void releaseBatches() {
+        batches.forEach(fetched -> fetched.batch().close());
+        batches.clear();
+        addBufferedBytes(-bufferedBytes);
+    }
+
+    private void clearDecoded() {
+        records = List.of();
+        taken = 0;
+        decodedBytes = 0;
+    }
+
     /** Returns the offset after the last fetched batch. */
     long position() {
         return position;
@@ -188,11 +301,21 @@ final class ReadAhead {
     List<ReadRecord> take(int maxRecords, long maxBytes) {
         List<ReadRecord> out = new ArrayList<>();
         long size = 0;
-        while (out.size() < maxRecords && size < maxBytes && !atGap() && (taken < records.size() || decodeNext())) {
+        awaited = false;
+        long pageBytesMax = account.pageBytesMax();
+        while (out.size() < maxRecords
+                && size < maxBytes
+                && pageBytes < pageBytesMax
+                && !atGap()
+                && (taken < records.size() || decodeNext())) {
             ReadRecord next = records.get(taken++);
             out.add(next);
             size += next.content().contentBytes();
+            pageBytes += ClientMemory.heapBytes(next.content());
             offset = next.offset() + 1;
+        }
+        if (taken == records.size()) {
+            clearDecoded();
         }
         return out;
     }
@@ -204,17 +327,20 @@ final class ReadAhead {
     List<StoredBatch> takeStored(long maxBytes) {
         List<StoredBatch> out = new ArrayList<>();
         long size = 0;
-        while (size < maxBytes && !atGap() && !(putBack.isEmpty() && batches.isEmpty())) {
+        awaited = false;
+        long sizeMax = Math.min(maxBytes, account.pageBytesMax());
+        while (size < sizeMax && !atGap() && !(putBack.isEmpty() && batches.isEmpty())) {
             StoredBatch next = putBack.isEmpty() ? copyNext() : putBack.remove();
             out.add(next);
             size += next.bytes().length;
             offset = next.endOffset();
         }
+        pageBytes += size;
         return out;
     }
 
     private StoredBatch copyNext() {
-        try (RecordBatch batch = batches.remove()) {
+        try (RecordBatch batch = batches.remove().batch()) {
             addBufferedBytes(-batch.size());
             segment = batch.header().seq();
             return batch.stored();
@@ -254,13 +380,19 @@ final class ReadAhead {
 
     private boolean decodeNext() {
         while (!batches.isEmpty() && !atGap()) {
-            RecordBatch next = batches.remove();
-            try (RecordBatch batch = next) {
-                addBufferedBytes(-batch.size());
-                records = batch.records(offset);
+            RecordBatch next = batches.element().batch();
+            try {
+                records = next.records(offset, account.decodedBytesMax());
                 taken = 0;
-                segment = batch.header().seq();
+                decodedBytes = ClientMemory.heapBytes(records);
+                segment = next.header().seq();
+                if (records.isEmpty()
+                        || records.get(records.size() - 1).offset() + 1
+                                == next.header().endOffset()) {
+                    removeFirstBatch();
+                }
             } catch (StreamException invalid) {
+                removeFirstBatch();
                 if (invalid instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT)) {
                     gaps.addFirst(new Gap(offset, next.header().endOffset(), Gap.Reason.CORRUPT));
                     return false;
@@ -276,6 +408,12 @@ final class ReadAhead {
         return false;
     }
 
+    private void removeFirstBatch() {
+        try (RecordBatch batch = batches.remove().batch()) {
+            addBufferedBytes(-batch.size());
+        }
+    }
+
     /** Returns the most recently taken records, and the gaps before them, to the buffer after a cancelled read. */
     void putBack(List<Gap> before, List<ReadRecord> undelivered) {
         for (int i = before.size() - 1; i >= 0; i--) {
@@ -288,6 +426,7 @@ final class ReadAhead {
         List<ReadRecord> all = new ArrayList<>(undelivered);
         all.addAll(records.subList(taken, records.size()));
         records = all;
+        decodedBytes = ClientMemory.heapBytes(all);
         taken = 0;
         offset = before.isEmpty() ? undelivered.get(0).offset() : before.get(0).from();
     }
@@ -311,12 +450,11 @@ final class ReadAhead {
     /** Closes the cursor and releases all buffered batches. */
     void close() {
         closeCursor();
-        batches.forEach(RecordBatch::close);
-        batches.clear();
+        releaseBatches();
         putBack.clear();
         gaps.clear();
-        addBufferedBytes(-bufferedBytes);
-        records = List.of();
-        taken = 0;
+        clearDecoded();
+        pageBytes = 0;
+        account.set(0);
     }
 }

@@ -193,6 +193,15 @@ final class SegmentCursor implements AutoCloseable {
         }
     }
 
+    /** Goes back to {@code offset}, which is in {@code entry} or a later one. No fetch may be in flight. */
+    void rewind(long entry, long offset) {
+        nextEntry = entry;
+        position = offset;
+        positioned = false;
+        ended = false;
+        missing = null;
+    }
+
     /** Asks the bookies whether they have confirmed entries that this cursor has not fetched. */
     CompletableFuture<Boolean> hasUnreadEntries() {
         return reader.readLastAddConfirmed().thenApply(confirmed -> confirmed >= nextEntry);

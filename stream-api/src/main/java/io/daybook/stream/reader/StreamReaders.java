@@ -1,5 +1,6 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
@@ -16,6 +17,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.memory.ClientMemory;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -36,6 +38,8 @@ public final class StreamReaders {
     private final Loops loops;
     private final ToLongFunction<StreamId> knownTail;
     private final MetricsByLoop<ReaderMetrics> metrics;
+    private final ClientMemory memory = ClientMemory.ofHeap();
+    private final SeenTails seenTails = new SeenTails();
 
     /** Creates a factory whose readers run on {@code loops}, which must be the loops of {@code ledgers}. */
     public StreamReaders(StreamMetadataStore store, LedgerClient ledgers, ReaderConfig config, Loops loops) {
@@ -62,6 +66,22 @@ public final class StreamReaders {
         this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(ledgers.metrics()));
     }
 
+    /** Returns the budget of these readers, which the writers of the same client share. */
+    public ClientMemory memory() {
+        return memory;
+    }
+
+    /** Returns a lower bound of the tail from the open readers and writers of this process, without a query. */
+    public long seenTail(StreamId stream) {
+        return Math.max(seenTails.get(stream), knownTail.applyAsLong(stream));
+    }
+
+    /** Keeps what {@link #seenTail} knows even after the readers have closed, until the result is run once. */
+    public Runnable keepSeenTail(StreamId stream) {
+        seenTails.open(stream);
+        return () -> seenTails.close(stream);
+    }
+
     /** Returns the metadata and the committed tail. The tail includes every append acknowledged in this process. */
     public Promise<Tail> tail(StreamId stream) {
         return tail(stream, false);
@@ -70,6 +90,13 @@ public final class StreamReaders {
     /** Returns the metadata and the committed tail, treating an open segment whose ledger is missing as empty. */
     public Promise<Tail> describe(StreamId stream) {
         return tail(stream, true);
+    }
+
+    /** Returns the tail as the bookies report it, which always has its txid. */
+    public Promise<Tail> confirmedTail(StreamId stream) {
+        Loop loop = loops.of(stream.value());
+        return Async.on(
+                loop, () -> TailQuery.run(new StreamMetadataHandle(store, stream, loop), ledgers, loop, TIMEOUT));
     }
 
     private Promise<Tail> tail(StreamId stream, boolean skipsDeleted) {
@@ -125,7 +152,9 @@ public final class StreamReaders {
                             position.metadata(),
                             ledgers,
                             loop,
-                            metrics.of(loops.of(stream.value())));
+                            metrics.of(loops.of(stream.value())),
+                            memory.newReader(),
+                            seenTails);
                     loop.onFailure(bug -> {
                         StreamException error = internalError(stream, bug);
                         reader.onInternalError(error);
@@ -228,10 +257,12 @@ public final class StreamReaders {
                         loop,
                         found,
                         tail -> Math.max(tail.metadata().head(), tail.offset() - value));
-            case CURSOR ->
-                found.completeExceptionally(new StreamException.Invalid(
-                        "cursor '%s' of stream %s can only be resolved through its namespace"
-                                .formatted(start.cursor(), metadata.name())));
+            case CURSOR, EXACT_TXID ->
+                found.completeExceptionally(
+                        new StreamException.Invalid("%s of stream %s can only be resolved through its namespace"
+                                .formatted(
+                                        start.cursor() == null ? "an exact txid" : "cursor '" + start.cursor() + "'",
+                                        metadata.name())));
         }
     }
 

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +44,7 @@ public final class TailQuery {
     private final boolean skipsDeleted;
     private final List<LedgerId> notFound = new ArrayList<>(0);
     private final Map<Long, Long> openBytes = new TreeMap<>();
+    private long lastTxid;
 
     private TailQuery(
             StreamMetadataHandle metadataHandle,
@@ -64,8 +66,9 @@ public final class TailQuery {
      * @param metadata the stream's metadata
      * @param offset the offset after the last committed record
      * @param openBytes the confirmed size of the segments that have not ended, by sequence number
+     * @param lastTxid the txid of the record before {@code offset}; empty if there is none, or if it is unknown
      */
-    public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes) {
+    public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes, OptionalLong lastTxid) {
 
         /** Returns the stored size of a segment. The metadata has that size only after the segment has ended. */
         public long bytes(SegmentInfo segment) {
@@ -74,7 +77,7 @@ public final class TailQuery {
 
         /** Returns this result with its offset raised to at least {@code committed}. */
         Tail atLeast(long committed) {
-            return committed <= offset ? this : new Tail(metadata, committed, openBytes);
+            return committed <= offset ? this : new Tail(metadata, committed, openBytes, OptionalLong.empty());
         }
     }
 
@@ -108,6 +111,7 @@ public final class TailQuery {
                 result.completeExceptionally(new StreamException.Deleted(
                         Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
             } else {
+                lastTxid = metadata.tail().txid();
                 querySegments(metadata, metadata.unended(), metadata.endOfEnded());
             }
         });
@@ -115,7 +119,11 @@ public final class TailQuery {
 
     private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
         if (openSegments.isEmpty()) {
-            result.complete(new Tail(metadata, end, openBytes));
+            result.complete(new Tail(
+                    metadata,
+                    end,
+                    openBytes,
+                    end > metadata.config().initialOffset() ? OptionalLong.of(lastTxid) : OptionalLong.empty()));
             return;
         }
         SegmentInfo segment = openSegments.get(0);
@@ -180,6 +188,7 @@ public final class TailQuery {
                     RecordBatch last =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 BatchHeader header = last.header();
+                lastTxid = header.lastTxid();
                 openBytes.put(
                         openSegments.get(0).seq(), entries.entries().get(0).length());
                 querySegments(metadata, header.control() ? following(openSegments) : remaining, header.endOffset());

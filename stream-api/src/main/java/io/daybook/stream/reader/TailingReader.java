@@ -16,6 +16,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.memory.ReaderAccount;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -24,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +57,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private final ReadAhead readAhead;
     private final MetadataFollower follower;
     private final ReaderMetrics metrics;
+    private final SeenTails seenTails;
+    private final AtomicLong seenTail;
 
     private @Nullable PositionToken hint;
     // The segment that is being opened or read.
@@ -89,7 +93,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             StreamMetadata metadata,
             LedgerClient ledgers,
             Loop loop,
-            ReaderMetrics metrics) {
+            ReaderMetrics metrics,
+            ReaderAccount account,
+            SeenTails seenTails) {
         this.stream = stream;
         this.head = metadata.head();
         this.hint = hint;
@@ -98,9 +104,12 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.prefetcher = new LedgerPrefetcher(ledgers, loop);
         this.loop = loop;
         this.metrics = metrics;
+        this.seenTails = seenTails;
+        this.seenTail = seenTails.open(stream);
+        this.seenTail.accumulateAndGet(offset, Math::max);
         this.history = new ReadHistory(metadata);
         this.deletedLedgers = new DeletedLedgers(metadataHandle, loop, config.stallCheck());
-        this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics);
+        this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics, account);
         this.follower = new MetadataFollower(metadataHandle, loop, config.stallCheck(), metadata, this);
         this.progressNanos = loop.clock().nanos();
         this.delivery = Delivery.none(new PositionToken(stream, offset, 0, 0));
@@ -193,6 +202,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             before.stopTimer();
         }
         pendingRead = request;
+        readAhead.onRead();
         deliver();
         (pendingRead == request ? metrics.awaited : metrics.ready).increment();
         if (pendingRead == request) {
@@ -247,6 +257,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                 advance();
             }
         }
+        readAhead.trim();
         readAhead.fill();
     }
 
@@ -276,6 +287,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
         closed = true;
         metrics.readers.add(-1);
+        seenTails.close(stream);
         abandonSegment();
         readAhead.close();
         prefetcher.close();
@@ -405,7 +417,25 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     }
 
     @Override
+    public boolean isWaiting() {
+        return pendingRead != null;
+    }
+
+    @Override
+    public boolean mayDiscard() {
+        return failure == null;
+    }
+
+    @Override
+    public void onDiscarded() {
+        currentSegment = null;
+        locator.reset();
+        advance();
+    }
+
+    @Override
     public void onReady() {
+        seenTail.accumulateAndGet(readAhead.position(), Math::max);
         if (currentSegment != null) {
             history.fetched(currentSegment, readAhead.position());
         }
@@ -540,6 +570,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private void scheduleStallCheck() {
         stallTimer = loop.schedule(config.stallCheck().toNanos(), () -> {
             if (!closed) {
+                // Other readers and writers may need the memory of an idle reader.
+                readAhead.trim();
                 checkForStall();
                 scheduleStallCheck();
             }
@@ -551,7 +583,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         long position = readAhead.position();
         boolean stuck = position == checkedPosition && cursor != null && position == readAhead.offset();
         checkedPosition = position;
-        if (!stuck || cursor == null) {
+        if (!stuck || cursor == null || readAhead.isPaused()) {
             return;
         }
         follower.reload();

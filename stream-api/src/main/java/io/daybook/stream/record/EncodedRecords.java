@@ -170,19 +170,34 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
      */
     public RecordBatch batch(
             long baseOffset, @Nullable ProducerSequence producer, BatchStamp stamp, ByteBufAllocator allocator) {
-        List<ProducerFrame> frames = producer == null
-                ? List.of()
-                : List.of(
-                        new ProducerFrame(producer.producer(), producer.epoch(), producer.sequence(), 0, body.count()));
+        return batch(baseOffset, producer, List.of(), stamp, allocator);
+    }
+
+    /** Returns a batch of several appends; see {@link OpenBatch#beginAppends}. */
+    public RecordBatch batch(
+            long baseOffset,
+            @Nullable ProducerSequence producer,
+            List<Integer> appendSizes,
+            BatchStamp stamp,
+            ByteBufAllocator allocator) {
+        List<ProducerFrame> frames = List.of();
+        int producerFlags = 0;
+        if (producer != null && appendSizes.isEmpty()) {
+            frames = List.of(
+                    new ProducerFrame(producer.producer(), producer.epoch(), producer.sequence(), 0, body.count()));
+            producerFlags = ProducerFrames.flagsOf(producer);
+        } else if (producer != null) {
+            ProducerFrames combined = new ProducerFrames();
+            combined.addAll(producer, 0, appendSizes);
+            frames = combined.frames();
+            producerFlags = combined.flags();
+        }
         Check.state(stamp.eventTimes() || !needsEventTimes(), "records of format version 2 in a batch of version 1");
         int headerLength = RecordFormat.headerBytes(stamp.eventTimes()) + RecordFormat.FRAME_BYTES * frames.size();
         BatchHeader header = new BatchHeader(
                 false,
                 body.codec(),
-                body.codec().number()
-                        | stamp.flags()
-                        | (body.hasTxids() ? RecordFormat.FLAG_TXIDS : 0)
-                        | (producer == null ? 0 : ProducerFrames.flagsOf(producer)),
+                body.codec().number() | stamp.flags() | (body.hasTxids() ? RecordFormat.FLAG_TXIDS : 0) | producerFlags,
                 headerLength,
                 body.crc(),
                 stamp.streamId(),

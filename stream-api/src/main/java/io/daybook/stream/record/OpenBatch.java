@@ -89,20 +89,40 @@ public final class OpenBatch {
      * @param bytesMax the maximum size of a batch
      */
     public boolean fits(@Nullable ProducerSequence producer, int records, int size, int bytesMax) {
+        return fits(producer, records, 1, size, bytesMax);
+    }
+
+    /** Returns whether a request fits that combines {@code appends} appends. A value of 0 counts as 1. */
+    public boolean fits(@Nullable ProducerSequence producer, int records, int appends, int size, int bytesMax) {
         if (producers != null && producer != null && !producers.accepts(producer)) {
             return false;
         }
-        int frames = producers != null ? producers.countWith(producer, records) : producer == null ? 0 : 1;
+        int frames = producers != null
+                ? producers.countWith(producer, records, appends)
+                : producer == null ? 0 : ProducerFrames.countOf(records, appends);
         return frames <= RecordFormat.FRAMES_MAX
                 && (long) size() + size + frames * RecordFormat.FRAME_BYTES <= bytesMax;
     }
 
     /** Declares that the next {@code records} records are one append of {@code producer}. */
     public void beginAppend(ProducerSequence producer, int records) {
+        beginAppends(producer, records, List.of());
+    }
+
+    /**
+     * Declares that the next {@code records} records are appends of {@code producer} with consecutive sequence numbers.
+     *
+     * @param appendSizes the number of records in each append, or an empty list for a single append
+     */
+    public void beginAppends(ProducerSequence producer, int records, List<Integer> appendSizes) {
         if (producers == null) {
             producers = new ProducerFrames();
         }
-        producers.add(producer, count, records);
+        if (appendSizes.isEmpty()) {
+            producers.add(producer, count, records);
+        } else {
+            producers.addAll(producer, count, appendSizes);
+        }
     }
 
     /** Adds one record. Its transaction id is stored only if the batch has application-assigned txids. */

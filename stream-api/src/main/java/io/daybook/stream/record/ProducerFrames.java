@@ -59,12 +59,30 @@ final class ProducerFrames {
      *
      * @param producer the request's producer, or null if it is not idempotent
      * @param records the number of records in the request
+     * @param appends the number of appends that the request combines; 0 counts as 1
      */
-    int countWith(@Nullable ProducerSequence producer, int records) {
+    int countWith(@Nullable ProducerSequence producer, int records, int appends) {
         if (producer == null) {
             return sharesFrames ? runs.size() : requests;
         }
-        return 1 + (sharesFrames && (perRecord || records == 1) ? runs.size() : requests);
+        int added = Math.max(1, appends);
+        return sharesFrames && (perRecord || records == added) ? runs.size() + 1 : requests + added;
+    }
+
+    /** Returns the number of frames in a batch with only one request; see {@link #countWith}. */
+    static int countOf(int records, int appends) {
+        return appends == records ? 1 : Math.max(1, appends);
+    }
+
+    /** Adds appends with consecutive sequence numbers, and the given numbers of records. */
+    void addAll(ProducerSequence first, int firstRecord, List<Integer> appendSizes) {
+        ProducerSequence number = first;
+        int index = firstRecord;
+        for (int records : appendSizes) {
+            add(number, index, records);
+            number = number.next();
+            index += records;
+        }
     }
 
     /** Adds a request whose first record has the index {@code firstRecord} in the batch. */

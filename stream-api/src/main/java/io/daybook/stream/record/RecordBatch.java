@@ -3,6 +3,7 @@ package io.daybook.stream.record;
 import io.daybook.stream.Codec;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.memory.ClientMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -101,15 +102,29 @@ public final class RecordBatch implements AutoCloseable {
 
     /** Decodes the records at or after {@code fromOffset}. The whole body is validated regardless. */
     public List<ReadRecord> records(long fromOffset) {
+        return records(fromOffset, Long.MAX_VALUE);
+    }
+
+    /**
+     * Decodes the records at or after {@code fromOffset}, and stops after the one with which they reach
+     * {@code heapBytesMax}. The body is validated up to that record.
+     */
+    public List<ReadRecord> records(long fromOffset, long heapBytesMax) {
         RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
         ByteBuf body = body();
         try {
             int skip = (int) Math.max(0, Math.min(header.recordCount(), fromOffset - header.baseOffset()));
-            List<ReadRecord> records = new ArrayList<>(header.recordCount() - skip);
+            List<ReadRecord> records = new ArrayList<>(
+                    (int) Math.min(header.recordCount() - skip, heapBytesMax / ClientMemory.heapBytes(0, 0)));
+            long heapBytes = 0;
             RecordCursor cursor = RecordCursor.of(header, body.nioBuffer());
             for (int i = 0; cursor.next(); i++) {
                 if (i >= skip) {
+                    if (heapBytes >= heapBytesMax) {
+                        break;
+                    }
                     records.add(cursor.toRecord());
+                    heapBytes += ClientMemory.heapBytes(cursor.contentBytes(), cursor.headerCount());
                 }
             }
             return records;

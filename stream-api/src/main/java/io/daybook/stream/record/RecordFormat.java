@@ -28,7 +28,7 @@ public final class RecordFormat {
     /** The size of one producer frame in the header. */
     public static final int FRAME_BYTES = 28;
 
-    static final int FRAMES_MAX = 2048;
+    public static final int FRAMES_MAX = 2048;
 
     static final int FLAG_CODEC = 0b111;
     static final int FLAG_TXIDS = 1 << 3;

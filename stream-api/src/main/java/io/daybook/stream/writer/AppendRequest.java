@@ -5,6 +5,7 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;
 import java.util.List;
@@ -49,6 +50,9 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     // The control record of a barrier or fence.
     ControlRecord control;
 
+    // The command that this request starts, if any.
+    WriterCommand.@Nullable Kind command;
+
     // Set when the records are encoded.
     long firstOffset;
     final int count;
@@ -87,6 +91,11 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     @Nullable
     EncodedRecords encodedRecords() {
         return records instanceof EncodedRecords encoded ? encoded : null;
+    }
+
+    /** Returns the number of records in each of the appends that this request combines, or an empty list. */
+    List<Integer> appendSizes() {
+        return options.proxied().appendSizes();
     }
 
     /** Returns whether this request has records that must be written. */

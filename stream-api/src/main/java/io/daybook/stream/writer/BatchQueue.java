@@ -32,7 +32,7 @@ final class BatchQueue {
      * The size up to which appends are merged into one batch. Retention cannot split a batch, so a batch must not
      * outgrow the segment size that the retention's size limit allows.
      */
-    private final long mergedBytesMax;
+    private long mergedBytesMax;
 
     // The batch that is being filled.
     private @Nullable PendingBatch open;
@@ -50,8 +50,7 @@ final class BatchQueue {
         this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.targetBytes = (int)
                 Math.min(Integer.MAX_VALUE, env.settings().targetBatchSize().bytes());
-        this.mergedBytesMax =
-                RollLimits.of(env.config(), env.settings().readGrace()).recordBytes();
+
         this.fence = fence;
     }
 
@@ -84,8 +83,9 @@ final class BatchQueue {
         if (encoded != null && canStoreUnchanged(encoded.body())) {
             closeOpenBatch();
             ProducerSequence producer = request.options.producer();
-            PendingBatch preencoded =
-                    new PendingBatch(stamp -> encoded.batch(offset, producer, stamp, env.allocator()), fence);
+            List<Integer> appendSizes = request.appendSizes();
+            PendingBatch preencoded = new PendingBatch(
+                    stamp -> encoded.batch(offset, producer, appendSizes, stamp, env.allocator()), fence);
             preencoded.addEncodedRequest(request, offset);
             closedBatches().add(preencoded);
             newest = preencoded;
@@ -95,6 +95,8 @@ final class BatchQueue {
         boolean first = batch == null;
         if (batch == null) {
             ProducerSequence producer = request.options.producer();
+            mergedBytesMax =
+                    RollLimits.of(env.config(), env.settings().readGrace()).recordBytes();
             int size = Math.max(sizeHint, request.size + OVERHEAD_BYTES);
             batch = new PendingBatch(
                     new OpenBatch(

@@ -15,6 +15,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.ControlRecord;
@@ -53,6 +54,8 @@ final class BatchingWriter implements StreamWriter {
     private final BatchQueue batches;
     private final SegmentChain chain;
     private final RecordLimits limits;
+    private final LeaderGuard leaders;
+    private final OwnerTruncations truncations;
     private final boolean applicationTxids;
     private final boolean stopOnRefusal;
     private final boolean ordered;
@@ -73,11 +76,20 @@ final class BatchingWriter implements StreamWriter {
     private boolean closing;
     // Whether the close in progress also seals the stream.
     private boolean sealing;
+
+    // Whether the chain has been told to close.
+    private boolean chainClosing;
+
+    // Whether a command has sealed the stream ahead of the requests that wait for space.
+    private boolean sealedByCommand;
+
+    // Whether batches wait until the metadata shows that the stream has no leader.
+    private boolean endingLeadership;
     // Creates the failure for new requests once the writer is closing or has stopped; null until then.
     private @Nullable Function<Outcome, StreamException> refusal;
 
     /** In ordered mode, the failure of the first append whose conditions did not hold. */
-    private @Nullable StreamException firstRejection;
+    private volatile @Nullable StreamException firstRejection;
 
     // The offset for the next record. Written only by the loop.
     private final AtomicLong assignedOffset;
@@ -88,15 +100,22 @@ final class BatchingWriter implements StreamWriter {
     // The future that closed() returned last.
     private volatile @Nullable CompletableFuture<Void> lastClosedFuture;
 
-    BatchingWriter(WriterEnvironment env, StreamMetadata metadata, TailState tail, WriterOptions options) {
+    BatchingWriter(
+            WriterEnvironment env,
+            StreamMetadata metadata,
+            TailState tail,
+            WriterOptions options,
+            ConditionalTruncation truncation) {
         this.env = env;
         this.ordered = options.ordered();
         this.stopOnRefusal = options.stopOnRefusal() || ordered;
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
-        this.chain = new SegmentChain(env, metadata, tail, this::sendWaiting, this::onEnd);
+        this.chain = new SegmentChain(env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onEnd);
         this.limits = new RecordLimits(env);
+        this.leaders = new LeaderGuard(metadata);
+        this.truncations = new OwnerTruncations(env, truncation);
         this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.inflightMin = env.settings().inflightBatchesMin();
         this.ended = loop.promise();
@@ -166,6 +185,50 @@ final class BatchingWriter implements StreamWriter {
                     new StreamException.Invalid("a fence is 0 or more, not %d".formatted(value)));
         }
         return offset(AppendRequest.flush(new ControlRecord.Fence(value), AppendOptions.DEFAULT.withFence(value)));
+    }
+
+    @Override
+    public CompletableFuture<Long> execute(WriterCommand command) {
+        if (command.offset() < 0) {
+            return CompletableFuture.failedFuture(new StreamException.Invalid(
+                    "cannot truncate stream %s to the negative offset %d".formatted(env.name(), command.offset())));
+        }
+        AppendOptions guard = command.guard();
+        ControlRecord control = guard.fence() == AppendOptions.NO_FENCE
+                ? new ControlRecord.Noop()
+                : new ControlRecord.Fence(guard.fence());
+        AppendRequest request = AppendRequest.flush(command.kind() == WriterCommand.Kind.SEAL ? null : control, guard);
+        request.command = command.kind();
+        Promise<Long> result = loop.promise();
+        // The request completes on the loop, unless it is rejected before it is queued.
+        request.whenComplete((done, failure) -> {
+            if (failure != null) {
+                result.completeExceptionally(failure);
+            } else if (command.kind() == WriterCommand.Kind.TRUNCATE) {
+                result.follow(finishTruncation(command, done.firstOffset()));
+            } else if (command.kind() == WriterCommand.Kind.SEAL) {
+                result.follow(whenSealed().thenApply(ignored -> done.firstOffset()));
+            } else {
+                result.complete(done.firstOffset());
+            }
+        });
+        offer(request);
+        return result;
+    }
+
+    private Promise<Long> finishTruncation(WriterCommand command, long tail) {
+        // A newer leader may have arrived while the barrier was in flight.
+        StreamException replaced = checkGuard(command.guard());
+        Promise<Long> truncated = replaced == null ? truncations.run(command, tail) : loop.failed(replaced);
+        return truncated.whenComplete((done, failure) -> loop.execute(() -> {
+            truncations.onFinished();
+            pump();
+        }));
+    }
+
+    @Override
+    public void onReleaseRequested(Runnable listener) {
+        chain.onReleaseRequested(listener);
     }
 
     private CompletableFuture<Long> offset(AppendRequest request) {
@@ -279,18 +342,13 @@ final class BatchingWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> seal() {
-        rejectNewRequests(env::sealedFailure);
+        rejectNewRequests(outcome -> stopCause() == null ? env.sealedFailure(outcome) : env.closedFailure(outcome));
         Promise<Void> sealed = loop.promise();
         boolean posted = post(() -> {
+            boolean wasOpen = refusal == null;
             beginClose(true);
-            if (sealing) {
-                Futures.whenDone(closed, loop, (done, failure) -> {
-                    if (failure == null) {
-                        sealed.complete(null);
-                    } else {
-                        sealed.completeExceptionally(failure);
-                    }
-                });
+            if (wasOpen || sealing) {
+                sealed.follow(whenSealed());
             } else {
                 // The writer was already closed, or has lost the stream.
                 Function<Outcome, StreamException> failureFactory = refusal == null ? env::closedFailure : refusal;
@@ -300,14 +358,34 @@ final class BatchingWriter implements StreamWriter {
         return posted ? sealed : CompletableFuture.failedFuture(env.closedFailure(Outcome.NOT_APPLIED));
     }
 
+    /** Completes when a close that was to seal the stream has done so. */
+    private Promise<Void> whenSealed() {
+        return closed.thenRun(() -> {
+            StreamException cause = stopCause();
+            if (!sealing && cause != null) {
+                throw OrderedMode.stopped("seal", env.name(), cause);
+            }
+        });
+    }
+
+    /** Returns the failure of the append at which this writer has stopped, or null. */
+    private @Nullable StreamException stopCause() {
+        StreamException rejection = firstRejection;
+        return rejection != null ? rejection : stoppedBy;
+    }
+
     private void beginClose(boolean seal) {
         drain();
         if (refusal == null) {
-            refusal = seal ? env::sealedFailure : env::closedFailure;
-            closing = true;
-            sealing = seal;
+            startClosing(seal);
             pump();
         }
+    }
+
+    private void startClosing(boolean seal) {
+        refusal = seal ? env::sealedFailure : env::closedFailure;
+        closing = true;
+        sealing = seal;
     }
 
     @Override
@@ -449,6 +527,9 @@ final class BatchingWriter implements StreamWriter {
                     failureFactory != null ? failureFactory.apply(Outcome.NOT_APPLIED) : checkInOrder(request);
         }
         if (request.writesRecords()) {
+            if (!request.options.proxied().leader()) {
+                endLeadership();
+            }
             assign(request);
             if (batches.isTargetSizeReached()) {
                 send();
@@ -469,6 +550,7 @@ final class BatchingWriter implements StreamWriter {
         } else {
             flushing = true;
             request.firstOffset = assignedOffset.get();
+            startCommand(request);
             if (request.control == null) {
                 completeInOrder(request);
             } else {
@@ -478,8 +560,40 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** Checks the conditions of a request. In ordered mode, also rejects every append after a rejected one. */
+    private void startCommand(AppendRequest request) {
+        if (request.command == WriterCommand.Kind.TRUNCATE) {
+            truncations.onAccepted();
+        } else if (request.command == WriterCommand.Kind.RESIGN
+                && request.options.proxied().leader()) {
+            endLeadership();
+        } else if (request.command == WriterCommand.Kind.SEAL) {
+            sealedByCommand = true;
+            startClosing(true);
+        }
+    }
+
+    /** Otherwise the next owner would accept the former leader's appends, although it has missed a record. */
+    private void endLeadership() {
+        if (leaders.endLeadership()) {
+            endingLeadership = true;
+            chain.endLeadership(() -> {
+                endingLeadership = false;
+                pump();
+            });
+        }
+    }
+
+    /** Checks the conditions of a request. In ordered mode, also rejects every append and flush after a rejected append. */
     private @Nullable StreamException checkInOrder(AppendRequest request) {
+        boolean truncates = request.command == WriterCommand.Kind.TRUNCATE;
+        StreamException cause =
+                truncates || (request.count == 0 && request.control == null && (ordered || request.command != null))
+                        ? stopCause()
+                        : null;
+        if (cause != null) {
+            return OrderedMode.stopped(
+                    truncates ? "truncate" : request.command == null ? "flush" : "seal", env.name(), cause);
+        }
         if (!ordered || request.count == 0) {
             return checkConditions(request);
         }
@@ -496,28 +610,40 @@ final class BatchingWriter implements StreamWriter {
      */
     private @Nullable StreamException checkConditions(AppendRequest request) {
         ProducerSequence sent = request.options.producer();
-        if (sent != null) {
+        // The successor of a leader may have used the same sequence numbers, so a replaced leader has no duplicates.
+        boolean replacedLeader =
+                request.options.proxied().leader() && leaders.refusal(request.options.proxied(), 0) != null;
+        if (sent != null && !replacedLeader) {
             ProducerSequence number = env.producers().widen(sent);
             if (number.sequence() != sent.sequence()) {
                 request.options = request.options.withProducer(number);
             }
             StreamException refused = env.producers().refusal(number, request.count, env.name());
             request.duplicateResult = refused == null ? env.producers().findDuplicate(number, request.count) : null;
+            if (request.duplicateResult != null && request.options.proxied().isCombined()) {
+                int appends = request.appendSizes().size();
+                AppendResult whole = request.options.proxied().whole()
+                        ? env.producers().findWhole(number, appends, request.count)
+                        : null;
+                refused = whole != null ? null : env.producers().overlap(number, appends, env.name());
+                request.duplicateResult = whole != null || refused != null
+                        ? whole
+                        : env.producers().findDuplicates(number, appends);
+            }
             if (refused != null || request.duplicateResult != null) {
                 return refused;
             }
         }
-        long fence = request.options.fence();
-        if (fence == AppendOptions.NO_FENCE && request.count > 0 && env.config().fenceRequired()) {
+        StreamException replaced = checkGuard(request.options);
+        if (replaced != null) {
+            return replaced;
+        }
+        if (request.options.fence() == AppendOptions.NO_FENCE
+                && request.count > 0
+                && env.config().fenceRequired()) {
             return new StreamException.Invalid(
                     "stream %s requires a fence on every append; set one with AppendOptions.withFence"
                             .formatted(env.name()));
-        }
-        if (fence != AppendOptions.NO_FENCE && fence < batches.fence()) {
-            return new StreamException.FenceRejected(
-                    batches.fence(),
-                    "stream %s has fence %d and rejects the older fence %d; a newer leader has taken over"
-                            .formatted(env.name(), batches.fence(), fence));
         }
         long expected = request.options.expectedOffset();
         long next = assignedOffset.get();
@@ -544,6 +670,19 @@ final class BatchingWriter implements StreamWriter {
         return null;
     }
 
+    /** Returns the failure for a request of a replaced writer or with an old fencing token, and otherwise null. */
+    private @Nullable StreamException checkGuard(AppendOptions options) {
+        StreamException replaced = leaders.refusal(options.proxied(), batches.fence());
+        long fence = options.fence();
+        if (replaced != null || fence == AppendOptions.NO_FENCE || fence >= batches.fence()) {
+            return replaced;
+        }
+        return new StreamException.FenceRejected(
+                batches.fence(),
+                "stream %s has fence %d and rejects the older fence %d; a newer leader has taken over"
+                        .formatted(env.name(), batches.fence(), fence));
+    }
+
     /** Completes a request that writes nothing, after all earlier requests have completed. */
     private void completeInOrder(AppendRequest request) {
         if (batches.completeAfterPending(request)) {
@@ -563,7 +702,9 @@ final class BatchingWriter implements StreamWriter {
     private void assign(AppendRequest request) {
         long offset = assignedOffset.get();
         ProducerSequence producer = request.options.producer();
-        if (producer != null) {
+        if (producer != null && request.options.proxied().isCombined()) {
+            env.producers().assign(producer, offset, request.appendSizes());
+        } else if (producer != null) {
             env.producers().assign(producer, offset, request.count);
         }
         if (applicationTxids) {
@@ -601,11 +742,17 @@ final class BatchingWriter implements StreamWriter {
             admitted = false;
             for (AppendRequest request = queue.admitNext(); request != null; request = queue.admitNext()) {
                 // The request was submitted before the close, so the close does not reject it.
-                accept(request, closing ? null : refusal);
+                accept(request, closing && !sealedByCommand ? null : refusal);
                 admitted = true;
             }
         } while (admitted);
-        if (closing && batches.isEmpty() && !queue.hasWaiting()) {
+        if (closing && batches.isEmpty() && !queue.hasWaiting() && truncations.isIdle()) {
+            if (sealing && !chainClosing && stopCause() != null) {
+                // Leave the stream open, so that the application can resume with the append that failed.
+                sealing = false;
+                refusal = env::closedFailure;
+            }
+            chainClosing = true;
             chain.close(sealing);
         }
     }
@@ -618,7 +765,7 @@ final class BatchingWriter implements StreamWriter {
 
     private void send() {
         while (!batches.isEmpty()) {
-            if (!chain.canSend()) {
+            if (!chain.canSend() || endingLeadership || truncations.delays(batches.fence())) {
                 return;
             }
             PendingBatch batch = batches.next(closing || flushing || lingerExpired || chain.inFlight() < inflightMin);

@@ -86,7 +86,7 @@ final class PendingBatch {
         OpenBatch batch = filling();
         ProducerSequence producer = request.options.producer();
         if (producer != null) {
-            batch.beginAppend(producer, request.count);
+            batch.beginAppends(producer, request.count, request.appendSizes());
         }
         EncodedRecords encoded = request.encodedRecords();
         if (encoded != null && !encoded.body().hasTxids()) {
@@ -120,7 +120,13 @@ final class PendingBatch {
 
     /** Returns whether the records of {@code request} can be added without exceeding {@code bytesMax}. */
     boolean fits(AppendRequest request, int bytesMax) {
-        return filling != null && filling.fits(request.options.producer(), request.count, request.size, bytesMax);
+        return filling != null
+                && filling.fits(
+                        request.options.producer(),
+                        request.count,
+                        request.appendSizes().size(),
+                        request.size,
+                        bytesMax);
     }
 
     /** Returns the size in bytes, including the header. */
@@ -243,7 +249,7 @@ final class PendingBatch {
             if (stored) {
                 ProducerSequence producer = request.options.producer();
                 if (producer != null) {
-                    part.filling().beginAppend(producer, request.count);
+                    part.filling().beginAppends(producer, request.count, request.appendSizes());
                 }
                 int from = (int) (request.firstOffset - original.baseOffset());
                 for (ReadRecord record : records.subList(from, from + request.count)) {

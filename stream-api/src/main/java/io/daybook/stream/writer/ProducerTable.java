@@ -9,6 +9,7 @@ import io.daybook.stream.record.BatchHeader.ProducerFrame;
 import io.daybook.stream.record.proto.ProducerEntry;
 import io.daybook.stream.record.proto.ProducerRange;
 import io.daybook.stream.record.proto.ProducerResult;
+import io.daybook.stream.record.proto.ProducerRun;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +53,10 @@ final class ProducerTable {
     private static final long EXPIRY_MILLIS = Duration.ofDays(7).toMillis();
     private static final long RETRY_WINDOW_MILLIS = Duration.ofMinutes(5).toMillis();
 
-    /** The number of a producer's last appends whose offsets are kept. */
+    /**
+     * The number of a producer's last runs whose offsets are kept. A run has at least one append, and a proxy's client
+     * has at most this many requests in flight.
+     */
     private static final int RESULTS_PER_PRODUCER = 8;
 
     /**
@@ -59,6 +64,9 @@ final class ProducerTable {
      * and a Kafka producer has at most five appends in flight.
      */
     private static final int RUNS_PER_PRODUCER = 5;
+
+    /** The number of producers for which a snapshot has whole runs, and not only the last appends. Limits its size. */
+    private static final int PRODUCERS_WITH_RUNS_MAX = 1_000;
 
     private static final Comparator<Producer> EVICTION_ORDER =
             Comparator.comparingLong(Producer::activity).thenComparingLong(producer -> producer.usedMillis);
@@ -143,14 +151,22 @@ final class ProducerTable {
         }
 
         private boolean isOldestRunObsolete() {
-            if (!perRecord) {
-                return runs.getFirst().sequence + runs.getFirst().appends <= stored - RESULTS_PER_PRODUCER;
-            }
+            int kept = perRecord ? RUNS_PER_PRODUCER : RESULTS_PER_PRODUCER;
             Iterator<Run> oldestFirst = runs.iterator();
-            for (int i = 0; i < RUNS_PER_PRODUCER && oldestFirst.hasNext(); i++) {
+            for (int i = 0; i < kept && oldestFirst.hasNext(); i++) {
                 oldestFirst.next();
             }
             return oldestFirst.hasNext() && oldestFirst.next().sequence <= stored;
+        }
+
+        /** Returns the end of the run, or of the range without known offsets, that contains an assigned number. */
+        long endOfRange(long sequence) {
+            for (Run run : runs) {
+                if (sequence < run.sequence + run.appends) {
+                    return sequence < run.sequence ? run.sequence : run.sequence + run.appends;
+                }
+            }
+            return assigned + 1;
         }
 
         /** Returns the offsets of the sequence numbers from {@code sequence} to {@code last}, if one run has them. */
@@ -229,6 +245,53 @@ final class ProducerTable {
         }
         AppendResult result = producer.result(number.sequence(), lastOf(number, records));
         return result == null ? new AppendResult(-1, -1, 0, true) : result;
+    }
+
+    /**
+     * Checks a request that combines several appends, of which the first is a duplicate. Returns null if one result
+     * describes all of them. Otherwise returns a SequenceGap with the number before which the client must split the
+     * request.
+     */
+    @Nullable
+    StreamException overlap(ProducerSequence first, int appends, String stream) {
+        long end = Objects.requireNonNull(find(first.producer())).endOfRange(first.sequence());
+        return first.sequence() + appends <= end
+                ? null
+                : new StreamException.SequenceGap(
+                        end,
+                        "producer %d of stream %s repeats appends that were not stored together; split the request before number %d"
+                                .formatted(first.producer(), stream, end));
+    }
+
+    /**
+     * Returns the result of a combined request that was stored in one piece, from the offset of its last append. Returns
+     * null if that offset is unknown.
+     */
+    @Nullable
+    AppendResult findWhole(ProducerSequence first, int appends, int records) {
+        long last = first.sequence() + appends - 1;
+        AppendResult end = Objects.requireNonNull(find(first.producer())).result(last, last);
+        return end == null || end.lastOffset() + 1 < records
+                ? null
+                : new AppendResult(end.lastOffset() + 1 - records, end.lastOffset(), 0, true);
+    }
+
+    /** Returns the result of a combined request that has passed {@link #overlap}. */
+    AppendResult findDuplicates(ProducerSequence first, int appends) {
+        AppendResult result =
+                Objects.requireNonNull(find(first.producer())).result(first.sequence(), first.sequence() + appends - 1);
+        return result == null ? new AppendResult(-1, -1, 0, true) : result;
+    }
+
+    /** Records the offsets of new appends with consecutive sequence numbers, and the given numbers of records. */
+    void assign(ProducerSequence first, long offset, List<Integer> appendSizes) {
+        assign(first, offset, appendSizes.get(0));
+        Producer producer = Objects.requireNonNull(find(first.producer()));
+        long next = offset + appendSizes.get(0);
+        for (int i = 1; i < appendSizes.size(); i++) {
+            producer.assign(first.sequence() + i, next, appendSizes.get(i), 1);
+            next += appendSizes.get(i);
+        }
     }
 
     /** Records the offsets that were assigned to a new append. */
@@ -315,6 +378,9 @@ final class ProducerTable {
             producer.usedMillis = entry.getChecked()
                     ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
                     : clampToRecent(entry.getLastUsedMs());
+            for (ProducerRun run : entry.getEarlierList()) {
+                producer.assign(run.getSequence(), run.getFirstOffset(), run.getCount(), run.getAppends());
+            }
             for (ProducerResult result : entry.getRecentList()) {
                 producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount(), 1);
             }
@@ -353,6 +419,7 @@ final class ProducerTable {
         }
         long recentSinceMillis = recentSinceMillis();
         int withOffsets = 0;
+        int withRuns = 0;
         List<ProducerEntry> entries = new ArrayList<>(producers.size());
         for (Iterator<Map.Entry<Long, Producer>> all = producers.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Long, Producer> each = all.next();
@@ -373,14 +440,23 @@ final class ProducerTable {
                 long usedMillis = last == null ? producer.usedMillis : clock.latestMillis();
                 long sequence = last == null ? producer.stored : last.sequence();
                 boolean recent = usedMillis >= recentSinceMillis && withOffsets++ < PROTECTED_PRODUCERS;
-                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent));
+                ProducerEntry.Builder entry = entry(each.getKey(), producer, sequence, usedMillis, recent);
+                if (recent
+                        && !producer.perRecord
+                        && withRuns < PRODUCERS_WITH_RUNS_MAX
+                        && nowMillis - usedMillis < RETRY_WINDOW_MILLIS) {
+                    addEarlierRuns(entry, producer, sequence);
+                    withRuns += Math.min(1, entry.getEarlierCount());
+                }
+                entries.add(entry.build());
             }
         }
         entries.sort(Comparator.comparingLong(ProducerEntry::getId));
         return entries;
     }
 
-    private static ProducerEntry entry(long id, Producer producer, long last, long usedMillis, boolean withOffsets) {
+    private static ProducerEntry.Builder entry(
+            long id, Producer producer, long last, long usedMillis, boolean withOffsets) {
         ProducerEntry.Builder entry = ProducerEntry.newBuilder()
                 .setId(id)
                 .setEpoch(producer.epoch)
@@ -392,7 +468,27 @@ final class ProducerTable {
         } else if (withOffsets) {
             addResults(entry, producer, last);
         }
-        return entry.build();
+        return entry;
+    }
+
+    /** Adds the parts of the last runs that precede the appends of {@link #addResults}. */
+    private static void addEarlierRuns(ProducerEntry.Builder entry, Producer producer, long last) {
+        long end = last - RESULTS_PER_PRODUCER + 1;
+        for (Run run : lastRuns(producer, last, RESULTS_PER_PRODUCER)) {
+            if (run.sequence < end) {
+                entry.addEarlier(ProducerRun.newBuilder()
+                        .setSequence(run.sequence)
+                        .setFirstOffset(run.offset)
+                        .setCount(run.records)
+                        .setAppends(Math.min(run.appends, end - run.sequence)));
+            }
+        }
+    }
+
+    private static List<Run> lastRuns(Producer producer, long last, int count) {
+        List<Run> begun =
+                producer.runs.stream().filter(run -> run.sequence <= last).toList();
+        return begun.subList(Math.max(0, begun.size() - count), begun.size());
     }
 
     private static void addRanges(ProducerEntry.Builder entry, Producer producer, long last) {

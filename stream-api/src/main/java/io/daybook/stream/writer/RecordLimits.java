@@ -32,7 +32,10 @@ final class RecordLimits {
      * cannot accept them.
      */
     int size(List<LogRecord> records, AppendOptions options) {
-        long size = options.producer() == null ? 0 : RecordFormat.FRAME_BYTES;
+        int appends = options.proxied().appendSizes().size();
+        // Appends of one record each share a frame.
+        long frames = options.producer() == null ? 0 : appends == records.size() ? 1 : Math.max(1, appends);
+        long size = frames * RecordFormat.FRAME_BYTES;
         if (records instanceof EncodedRecords encoded) {
             size += size(encoded);
         } else {

@@ -12,7 +12,9 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamOwner;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -21,10 +23,14 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.UpkeepMutations;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Acquires ownership of a stream. The steps are:
@@ -41,18 +47,25 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the stream's loop.
  */
 final class SegmentAcquisition {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentAcquisition.class);
     private static final long OWNER_POLL_INTERVAL_NANOS = 1_000_000_000;
+
+    // How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners.
+    private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(3);
 
     private final StreamMetadataHandle store;
     private final LedgerClient ledgers;
     private final Ownership ownership;
     private final WriterConfig settings;
     private final WriterOptions options;
+    private final WriterClaim role;
     private final Claims claims;
     private final CompletableFuture<?> caller;
     private final CheckedClock clock;
     private final Loop loop;
     private final Deadline waitUntil;
+    private final Deadline yieldUntil;
+    private Deadline nextReleaseRequest;
     private final Promise<Acquired> acquired;
 
     // The deadline of the current attempt.
@@ -72,6 +85,7 @@ final class SegmentAcquisition {
             Ownership ownership,
             WriterConfig settings,
             WriterOptions options,
+            WriterClaim role,
             Claims claims,
             CompletableFuture<?> caller,
             CheckedClock clock,
@@ -81,6 +95,9 @@ final class SegmentAcquisition {
         this.ownership = ownership;
         this.settings = settings;
         this.options = options;
+        this.role = role;
+        this.yieldUntil = Deadline.after(loop.clock(), YIELD_TIMEOUT);
+        this.nextReleaseRequest = Deadline.after(loop.clock(), Duration.ZERO);
         this.claims = claims;
         this.caller = caller;
         this.clock = clock;
@@ -112,9 +129,13 @@ final class SegmentAcquisition {
             }
             StreamException refusal = refusal(metadata);
             StreamOwner owner = metadata.owner();
+            if (refusal == null) {
+                refusal = roleRefusal(metadata);
+            }
             if (refusal != null) {
                 fail(refusal);
-            } else if (owner == null || options.mode() == WriterOptions.Mode.TAKE_OVER) {
+            } else if (owner == null
+                    || (options.mode() == WriterOptions.Mode.TAKE_OVER && role.kind() != WriterClaim.Kind.RESUME)) {
                 claim(metadata);
             } else {
                 checkOwner(metadata, owner);
@@ -122,11 +143,27 @@ final class SegmentAcquisition {
         });
     }
 
+    /** The claim checks the same conditions when it is written. */
+    private @Nullable StreamException roleRefusal(StreamMetadata metadata) {
+        if (role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch())) {
+            return new StreamException.OwnershipLost(
+                    Outcome.NOT_APPLIED,
+                    metadata.owner(),
+                    "stream %s: the writer of epoch %d was replaced during an outage, and the stream is now at epoch %d; open a new writer, and read the new records before you append"
+                            .formatted(metadata.name(), role.epoch(), metadata.epoch()));
+        }
+        if (role.kind() == WriterClaim.Kind.FOR_CLIENT && metadata.epoch() != role.epoch()) {
+            return Leadership.staleTakeover(metadata.name(), metadata.epoch(), role.epoch());
+        }
+        return null;
+    }
+
     private void checkOwner(StreamMetadata metadata, StreamOwner owner) {
         Futures.whenDone(ownership.isLive(owner, metadata.id(), loop), loop, (live, failure) -> {
             if (live != null && !live && !claims.isActive(owner)) {
                 claim(metadata);
-            } else if (options.mode() == WriterOptions.Mode.WAIT && !waitUntil.expired(loop.clock())) {
+            } else if (mayWait(metadata)) {
+                requestRelease(metadata);
                 awaitChange(owner);
             } else if (live != null) {
                 fail(new StreamException.Owned(
@@ -139,12 +176,39 @@ final class SegmentAcquisition {
         });
     }
 
+    private boolean mayWait(StreamMetadata metadata) {
+        return (options.mode() == WriterOptions.Mode.WAIT
+                        && role.kind() != WriterClaim.Kind.RESUME
+                        && !waitUntil.expired(loop.clock()))
+                || (mayRequestRelease(metadata) && !yieldUntil.expired(loop.clock()));
+    }
+
+    private boolean mayRequestRelease(StreamMetadata metadata) {
+        return !role.isProxy() && Leadership.ownerYields(metadata);
+    }
+
+    /** Asks a proxy for the stream once per poll interval. The proxy ignores a request while the stream is in use. */
+    private void requestRelease(StreamMetadata metadata) {
+        if (mayRequestRelease(metadata) && nextReleaseRequest.expired(loop.clock())) {
+            nextReleaseRequest = Deadline.after(loop.clock(), Duration.ofNanos(OWNER_POLL_INTERVAL_NANOS));
+            store.change(UpkeepMutations.requestRelease(metadata), nextReleaseRequest, () -> true)
+                    .onComplete(
+                            requested -> {},
+                            failure -> LOG.debug(
+                                    "stream={} was not requested from its proxy: {}",
+                                    metadata.name(),
+                                    failure.getMessage()));
+        }
+    }
+
     private void awaitChange(StreamOwner owner) {
         OwnerWait waiting = new OwnerWait();
         current = waiting;
         waiting.watches.add(store.watch(waiting::finishWait));
         waiting.watches.add(ownership.watch(owner, waiting::finishWait, loop));
-        long nanos = Math.max(1, Math.min(OWNER_POLL_INTERVAL_NANOS, waitUntil.remainingNanos(loop.clock())));
+        long remainingNanos = waitUntil.remainingNanos(loop.clock());
+        long nanos =
+                remainingNanos > 0 ? Math.min(OWNER_POLL_INTERVAL_NANOS, remainingNanos) : OWNER_POLL_INTERVAL_NANOS;
         waiting.timer = loop.schedule(nanos, waiting::finishWait);
     }
 
@@ -162,7 +226,7 @@ final class SegmentAcquisition {
         // until it has a new owner.
         Promise<SegmentRecovery.Tail> prefetchedTail =
                 metadata.unended().isEmpty() ? recovery(metadata).tailOfEnded() : null;
-        Futures.whenDone(store.change(mutations.claim(), deadline, () -> true), loop, (claimed, failure) -> {
+        Futures.whenDone(store.change(mutations.claim(role), deadline, () -> true), loop, (claimed, failure) -> {
             if (claimed != null) {
                 boolean unchanged = claimed.segments().equals(metadata.segments())
                         && claimed.tail().equals(metadata.tail());

@@ -8,6 +8,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Mutation;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private static final long ROLL_RETRY_NANOS = 1_000_000_000;
     private static final long REPAIR_BACKOFF_NANOS_MIN = 50_000_000;
     private static final long REPAIR_BACKOFF_NANOS_MAX = 5_000_000_000L;
+    private static final Duration ROLL_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration OWNER_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
@@ -70,10 +73,11 @@ final class SegmentChain implements OwnerLease.Listener {
     private final Loop loop;
     private final OwnerMetadataUpdates updates;
     private final SegmentLedgers ledgers;
-    private final RetentionWatch retention;
+    private final OwnerWatch watch;
     private final Runnable onCapacity;
     private final BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd;
-    private final AdaptiveCompression compression;
+    private final StallTimer stalls;
+    private AdaptiveCompression compression;
     // Written only by the loop.
     private final AtomicLong committedOffset;
     private final int inflightMax;
@@ -81,6 +85,9 @@ final class SegmentChain implements OwnerLease.Listener {
 
     private State state = State.EMPTY;
     private @Nullable SegmentWriter current;
+
+    // The configuration with which the ledger of the current segment was created.
+    private StreamConfig segmentConfig;
     // The state of the stream after the last batch that was sent.
     private TailState sent;
     // Whether the writer will send no more batches.
@@ -108,6 +115,7 @@ final class SegmentChain implements OwnerLease.Listener {
     /**
      * Creates a chain that continues the stream after {@code tail}.
      *
+     * @param hasUnsent returns whether batches are waiting to be sent
      * @param onCapacity called when it may have become possible to send another batch
      * @param onEnd called once when the chain has stopped and failed the batches in flight. Its arguments are a factory
      *     for the failures of later requests, and the failure of {@link BatchingWriter#closed} or null.
@@ -116,6 +124,7 @@ final class SegmentChain implements OwnerLease.Listener {
             WriterEnvironment env,
             StreamMetadata metadata,
             TailState tail,
+            BooleanSupplier hasUnsent,
             Runnable onCapacity,
             BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd) {
         this.env = env;
@@ -129,8 +138,19 @@ final class SegmentChain implements OwnerLease.Listener {
         this.inflightMax = env.settings().inflightBatchesMax();
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
+        this.segmentConfig = env.config();
+        // A repair has its own timeout, which names the cause, so this one must be longer.
+        Duration stallTimeout = env.settings().repairGiveUp().multipliedBy(2);
+        this.stalls = new StallTimer(
+                loop,
+                stallTimeout,
+                () -> hasUnsent.getAsBoolean() || inFlight() > 0 || !batchesToResend.isEmpty(),
+                () -> giveUp(
+                        "nothing could be stored for %s; check ZooKeeper and the bookies"
+                                .formatted(Durations.format(stallTimeout)),
+                        null));
         this.rollPausedUntil = loop.clock().nanos();
-        this.retention = new RetentionWatch(env, metadata, this::onNewLimits, this::onTruncated);
+        this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated);
         env.lease().start(this);
     }
 
@@ -149,6 +169,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /** Opens the first segment if there is none yet. Called when a batch is about to be sent. */
     void start() {
+        stalls.onWork();
         if (state == State.EMPTY) {
             state = State.OPENING;
             open(null);
@@ -200,8 +221,28 @@ final class SegmentChain implements OwnerLease.Listener {
             rolled.complete(null);
         } else {
             rolls.add(rolled);
+            Loop.Timer timeout = loop.schedule(ROLL_TIMEOUT.toNanos(), () -> {
+                rolls.remove(rolled);
+                rolled.completeExceptionally(new StreamException.Unavailable(
+                        Outcome.UNKNOWN,
+                        "stream %s could not start a new segment within %s; check ZooKeeper and the bookies"
+                                .formatted(env.name(), Durations.format(ROLL_TIMEOUT)),
+                        null,
+                        true));
+            });
+            rolled.whenComplete((done, failure) -> timeout.cancel());
             considerRoll();
         }
+    }
+
+    /** Removes the leader from the stream's metadata, and then runs {@code then} unless the writer has stopped. */
+    void endLeadership(Runnable then) {
+        updateMetadata(env.mutations()::endLeadership, then);
+    }
+
+    /** Sets the listener for requests to release the stream. May be called from any thread. */
+    void onReleaseRequested(Runnable listener) {
+        watch.onReleaseRequested(listener);
     }
 
     /**
@@ -211,7 +252,7 @@ final class SegmentChain implements OwnerLease.Listener {
     void close(boolean sealed) {
         closing = true;
         sealing = sealed;
-        if (!sealed && closeTimer == null && !hasEnded()) {
+        if (closeTimer == null && !hasEnded()) {
             closeTimer = loop.schedule(CLOSE_TIMEOUT.toNanos(), this::onCloseTimeout);
         }
         closeIfIdle();
@@ -233,18 +274,23 @@ final class SegmentChain implements OwnerLease.Listener {
     /** Makes {@code next} the current segment, and resends the batches that a failed ledger did not store. */
     private void switchTo(Successor next) {
         SegmentWriter segment = new SegmentWriter(
-                env, next, committed(), retention.limits(), committedOffset, this::onStored, this::onFailed);
+                env, next, committed(), watch.limits(), committedOffset, this::onStored, this::onFailed);
         next.ledger().onWritable(() -> loop.run(onCapacity));
         watchLedger(segment);
         successor = null;
         current = segment;
         env.metrics().segments.increment();
+        segmentConfig = next.config();
         state = State.WRITING;
         segment.sendStart();
         List<PendingBatch> resend = batchesToResend;
         batchesToResend = List.of();
         resend.forEach(segment::resend);
-        considerRollIn(segment.nanosToNextAge(loop.clock().nanos()));
+        // The segment may have been prepared before the configuration changed.
+        considerRollIn(
+                requireRollIfOutdated(segment)
+                        ? 0
+                        : segment.nanosToNextAge(loop.clock().nanos()));
         for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
             // The new segment satisfies all pending roll() calls, even if a repair created it.
             rolled.complete(null);
@@ -294,6 +340,7 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void onStored(SegmentWriter segment, PendingBatch batch) {
+        stalls.onProgress();
         if (!batch.header().control()) {
             // Records were stored, so the repair has succeeded.
             repairDeadline = null;
@@ -333,7 +380,10 @@ final class SegmentChain implements OwnerLease.Listener {
     private void open(@Nullable SegmentWriter old) {
         Futures.whenDone(ledgers.open(old, committed()), loop, (next, failure) -> {
             if (next == null) {
-                giveUp("no new segment could be opened", failure);
+                giveUp(
+                        "no new segment could be opened",
+                        failure,
+                        failure instanceof StreamException.Unavailable unavailable && unavailable.isFinal());
             } else if (hasEnded()) {
                 next.ledger().abandon();
             } else {
@@ -368,11 +418,24 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    private void onNewLimits() {
+    private void onNewConfig() {
+        compression = new AdaptiveCompression(env.config().codec());
         if (current != null) {
-            current.setLimits(retention.limits());
+            current.setLimits(watch.limits());
+            requireRollIfOutdated(current);
             considerRollIn(0);
         }
+    }
+
+    /** Requires a roll if a setting has changed that is fixed for each ledger, and returns true in that case. */
+    private boolean requireRollIfOutdated(SegmentWriter segment) {
+        StreamConfig latest = env.config();
+        boolean outdated = !latest.replication().equals(segmentConfig.replication())
+                || latest.digestType() != segmentConfig.digestType();
+        if (outdated) {
+            segment.requireRoll();
+        }
+        return outdated;
     }
 
     /** Rolls a segment whose records are all truncated, so that the janitor can delete them. */
@@ -650,11 +713,19 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /**
      * Completes a close that has stalled, typically because the metadata store is unreachable. The close succeeds,
-     * because all records are durable. Keeps waiting while an append has no result.
+     * because all records are durable, but a seal fails. Keeps waiting while an append has no result.
      */
     private void onCloseTimeout() {
         if (committedOffset() < sent.nextOffset() || !batchesToResend.isEmpty()) {
             closeTimer = loop.schedule(CLOSE_TIMEOUT.toNanos(), this::onCloseTimeout);
+            return;
+        }
+        if (sealing) {
+            giveUp(
+                    "the stream could not be sealed within %s (it may be sealed nevertheless)"
+                            .formatted(Durations.format(CLOSE_TIMEOUT)),
+                    null,
+                    true);
             return;
         }
         LOG.warn(
@@ -734,14 +805,15 @@ final class SegmentChain implements OwnerLease.Listener {
                 outcome,
                 null,
                 "stream %s: another process closed the ledger of epoch %d, and the owner is unknown (%s); open a new writer to continue"
-                        .formatted(env.name(), env.mutations().epoch(), failure.getMessage()));
+                        .formatted(env.name(), env.mutations().epoch(), failure.getMessage()),
+                true);
         end(failureFactory, failureFactory.apply(Outcome.NOT_APPLIED), true);
     }
 
     /** Stops the writer because the stream has another owner, or is sealed or deleted. */
     @Override
     public void onRefused(StreamException refusal) {
-        Function<Outcome, StreamException> failureFactory = outcome -> WriterEnvironment.refused(refusal, outcome);
+        Function<Outcome, StreamException> failureFactory = refusal::withOutcome;
         end(failureFactory, failureFactory.apply(Outcome.NOT_APPLIED), false);
     }
 
@@ -762,6 +834,11 @@ final class SegmentChain implements OwnerLease.Listener {
      * that segment.
      */
     private void giveUp(String reason, @Nullable Throwable cause) {
+        giveUp(reason, cause, false);
+    }
+
+    /** @param isFinal see {@link StreamException.Unavailable#isFinal} */
+    private void giveUp(String reason, @Nullable Throwable cause, boolean isFinal) {
         if (hasEnded()) {
             return;
         }
@@ -769,7 +846,8 @@ final class SegmentChain implements OwnerLease.Listener {
                 outcome,
                 "the writer of stream %s gave up, since %s%s; open another"
                         .formatted(env.name(), reason, cause == null ? "" : ": " + cause.getMessage()),
-                cause);
+                cause,
+                isFinal);
         end(failureFactory, failureFactory.apply(Outcome.UNKNOWN), true);
     }
 
@@ -812,9 +890,10 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void stop() {
+        stalls.stop();
         updates.stop();
         ledgers.stop();
-        retention.close();
+        watch.close();
         env.lease().end();
         if (rollTimer != null) {
             rollTimer.cancel();

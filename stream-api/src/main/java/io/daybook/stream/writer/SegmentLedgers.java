@@ -64,13 +64,19 @@ public final class SegmentLedgers {
     /**
      * A new segment that the writer can continue in.
      *
+     * @param config the stream's configuration when the ledger was created
      * @param listed whether the stream's metadata already lists the segment
      */
-    record Successor(long seq, LedgerWriter ledger, boolean listed) {}
+    record Successor(long seq, LedgerWriter ledger, StreamConfig config, boolean listed) {
+        Successor asListed() {
+            return new Successor(seq, ledger, config, true);
+        }
+    }
 
     /**
      * Creates a ledger and adds it to the stream's metadata as the open segment, replacing {@code old} if that is not
-     * null. Retries until it succeeds, the repair timeout expires or the writer stops.
+     * null. Retries until it succeeds, the repair timeout expires or the writer stops. The first segment fails within
+     * seconds if the cluster is too small for the replication.
      */
     Promise<Successor> open(@Nullable SegmentWriter old, TailState from) {
         Promise<Successor> opened = loop.promise();
@@ -93,7 +99,18 @@ public final class SegmentLedgers {
                             env.name(),
                             failure.getMessage());
                 }
-                openLater(old, from, deadline, backoffNanos, opened, failure);
+                if (old == null
+                        && backoffNanos == OPEN_BACKOFF_NANOS_MAX
+                        && failure instanceof LedgerException.NotEnoughBookies) {
+                    // The first seconds are left for a cluster whose bookies are starting for the first time.
+                    ReplicationCheck.require(
+                                    env.ledgers(), env.name(), env.config().replication(), loop)
+                            .onComplete(
+                                    possible -> openLater(old, from, deadline, backoffNanos, opened, failure),
+                                    opened::completeExceptionally);
+                } else {
+                    openLater(old, from, deadline, backoffNanos, opened, failure);
+                }
                 return;
             }
             LedgerId ledger = created.ledger().ledger();
@@ -105,7 +122,7 @@ public final class SegmentLedgers {
                     discard(created.ledger());
                     openLater(old, from, deadline, backoffNanos, opened, updateFailure);
                 } else {
-                    opened.complete(new Successor(created.seq(), created.ledger(), true));
+                    opened.complete(created.asListed());
                 }
             });
         });
@@ -146,7 +163,7 @@ public final class SegmentLedgers {
                     prepared.completeExceptionally(
                             updateFailure == null ? new IllegalStateException("no response") : updateFailure);
                 } else {
-                    prepared.complete(new Successor(created.seq(), ledger, true));
+                    prepared.complete(created.asListed());
                 }
             });
         });
@@ -159,10 +176,11 @@ public final class SegmentLedgers {
      */
     Promise<Successor> create() {
         long seq = updates.metadata().nextSeq();
+        StreamConfig config = env.config();
         LedgerOptions ledgerOptions = options(
                         env.namespace(),
                         env.stream(),
-                        env.config(),
+                        config,
                         seq,
                         env.mutations().epoch())
                 .withLoop(loop);
@@ -174,7 +192,7 @@ public final class SegmentLedgers {
                 discard(ledger);
                 created.completeExceptionally(writerEnded());
             } else {
-                created.complete(new Successor(seq, ledger, false));
+                created.complete(new Successor(seq, ledger, config, false));
             }
         });
         return created;

@@ -3,16 +3,19 @@ package io.daybook.stream.writer;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
+import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Clock;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.StreamMetadataHandle;
@@ -21,6 +24,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -96,6 +100,19 @@ public final class StreamWriters {
      * again.
      */
     public Promise<StreamWriter> open(StreamId stream, WriterOptions options) {
+        return open(stream, options, WriterClaim.NEW, (offset, condition) -> {
+            Loop loop = loops.of(stream.value());
+            return new StreamMetadataHandle(store, stream, loop)
+                    .change(
+                            settings.upkeep().truncateIf(condition, offset, clock.latestMillis()),
+                            Deadline.after(clock, settings.recoveryTimeout()),
+                            () -> true);
+        });
+    }
+
+    /** Opens a writer in the given role, which truncates its stream through {@code truncation}. */
+    public Promise<StreamWriter> open(
+            StreamId stream, WriterOptions options, WriterClaim role, ConditionalTruncation truncation) {
         Objects.requireNonNull(options.mode(), "the mode of a writer must not be null");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<StreamWriter> opened = loop.promise();
@@ -108,7 +125,7 @@ public final class StreamWriters {
             StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
             long startNanos = loop.clock().nanos();
             SegmentAcquisition acquisition = new SegmentAcquisition(
-                    metadataHandle, ledgers, ownership, settings, options, claims, opened, clock, loop);
+                    metadataHandle, ledgers, ownership, settings, options, role, claims, opened, clock, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
@@ -124,7 +141,7 @@ public final class StreamWriters {
                         ownership.namespace(),
                         stream,
                         acquired.metadata().name(),
-                        acquired.metadata().config(),
+                        new AtomicReference<>(acquired.metadata().config()),
                         settings,
                         ledgers,
                         metadataHandle,
@@ -140,7 +157,7 @@ public final class StreamWriters {
                         writerMetrics);
                 warnIfTailIsInFuture(acquired);
                 BatchingWriter writer = new BatchingWriter(
-                        env, acquired.metadata(), acquired.tail().state(), options);
+                        env, acquired.metadata(), acquired.tail().state(), options, truncation);
                 loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
                 writer.closed().whenComplete((ignored, closeFailure) -> {

@@ -13,13 +13,15 @@ import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The configuration and collaborators that all parts of one stream writer share. */
 record WriterEnvironment(
         String namespace,
         StreamId stream,
         String name,
-        StreamConfig config,
+        AtomicReference<StreamConfig> latestConfig,
         WriterConfig settings,
         LedgerClient ledgers,
         StreamMetadataHandle metadataStore,
@@ -34,9 +36,14 @@ record WriterEnvironment(
         ByteBufAllocator allocator,
         WriterMetrics metrics) {
 
+    /** Returns the stream's configuration, which can change while the writer is open. May be called from any thread. */
+    StreamConfig config() {
+        return Objects.requireNonNull(latestConfig.get());
+    }
+
     /** Returns the size of the largest batch that both the stream's configuration and the bookies currently accept. */
     int batchBytesMax() {
-        return (int) Math.min(config.batchSizeMax().bytes(), ledgers.payloadBytesMax());
+        return (int) Math.min(config().batchSizeMax().bytes(), ledgers.payloadBytesMax());
     }
 
     Deadline deadline(Duration wait) {
@@ -60,18 +67,5 @@ record WriterEnvironment(
     StreamException sealedFailure(Outcome outcome) {
         return new StreamException.SealedStream(
                 outcome, "stream %s is sealed and accepts no more appends".formatted(name));
-    }
-
-    /**
-     * Copies the failure of a metadata update, which is OwnershipLost, Deleted or SealedStream, with the given outcome.
-     */
-    static StreamException refused(StreamException refusal, Outcome outcome) {
-        String message = String.valueOf(refusal.getMessage());
-        if (refusal instanceof StreamException.OwnershipLost lost) {
-            return new StreamException.OwnershipLost(outcome, lost.owner(), message);
-        }
-        return refusal instanceof StreamException.Deleted
-                ? new StreamException.Deleted(outcome, message)
-                : new StreamException.SealedStream(outcome, message);
     }
 }

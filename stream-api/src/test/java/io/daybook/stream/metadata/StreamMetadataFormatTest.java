@@ -41,8 +41,9 @@ class StreamMetadataFormatTest {
                 OWNER.release(null, rolled.tail(), true, 1_005).apply(rolled);
 
         for (StreamMetadata metadata : List.of(NEW_STREAM, owned, open, next, rolled, released, released.deleting())) {
-            assertThat(roundTrip(metadata).with(draft -> draft.stored = StreamRecord.getDefaultInstance()))
-                    .isEqualTo(metadata);
+            StreamMetadata read = roundTrip(metadata);
+            assertThat(read.with(draft -> draft.stored = metadata.stored())).isEqualTo(metadata);
+            assertThat(Leadership.hasDirectLeader(read, 1)).isEqualTo(metadata.epoch() == 1);
         }
         assertThat(rolled.segments()).extracting(SegmentInfo::startOffset).containsExactly(9L, 20L);
     }

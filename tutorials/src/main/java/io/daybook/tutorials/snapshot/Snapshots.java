@@ -6,14 +6,16 @@ import io.daybook.namespace.LogWriter;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.WriterOptions;
-import java.nio.ByteBuffer;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
 
 /** A state machine that starts from its last snapshot instead of from the beginning of its log. */
 public final class Snapshots {
-    /** The size of the state. A snapshot of it is one record of 400 KB. */
-    private static final int CELLS = 50_000;
+    /** The size of the state. A snapshot of it has 8 MB, which is more than one append can hold. */
+    private static final int CELLS = 1_000_000;
 
-    private long[] state = new long[CELLS];
+    private final long[] state = new long[CELLS];
 
     /** The offset of the first change that has not been applied to the state. */
     private long nextOffset;
@@ -22,7 +24,7 @@ public final class Snapshots {
 
     private Snapshots() {}
 
-    public static void main(String... args) {
+    public static void main(String... args) throws IOException {
         try (Daybook daybook = Daybook.connect(args[0])) {
             daybook.createIfMissing("changes");
             daybook.createIfMissing("snapshots");
@@ -33,9 +35,9 @@ public final class Snapshots {
                     changes.append(Integer.toString(i * 37 % CELLS));
                     if (i == 900) {
                         machine.replay(daybook);
-                        snapshots.append(machine.snapshot());
+                        machine.save(daybook, snapshots);
                         // The changes that the snapshot contains are no longer needed.
-                        daybook.truncate("changes", StartPosition.offset(machine.nextOffset));
+                        changes.truncate(machine.nextOffset);
                     }
                 }
             }
@@ -58,17 +60,28 @@ public final class Snapshots {
         }
     }
 
-    private byte[] snapshot() {
-        ByteBuffer bytes = ByteBuffer.allocate(8 * (CELLS + 1)).putLong(nextOffset);
-        bytes.asLongBuffer().put(state);
-        return bytes.array();
+    private void save(Daybook daybook, LogWriter snapshots) throws IOException {
+        long start = snapshots.barrier();
+        try (DataOutputStream out = new DataOutputStream(snapshots.outputStream())) {
+            out.writeLong(nextOffset);
+            for (long cell : state) {
+                out.writeLong(cell);
+            }
+        }
+        // The snapshot counts only now that it is complete. Earlier ones are then no longer needed.
+        daybook.configure("snapshots", config -> config.withProperty("latest", Long.toString(start)));
+        snapshots.truncate(start);
     }
 
-    private void load(Daybook daybook) {
-        try (LogReader snapshots = daybook.openReader("snapshots", StartPosition.last(1))) {
-            ByteBuffer bytes = ByteBuffer.wrap(snapshots.iterator().next().value());
-            nextOffset = bytes.getLong();
-            bytes.asLongBuffer().get(state);
+    private void load(Daybook daybook) throws IOException {
+        long start = Long.parseLong(
+                daybook.describe("snapshots").config().properties().get("latest"));
+        try (LogReader snapshots = daybook.openReader("snapshots", StartPosition.offset(start));
+                DataInputStream in = new DataInputStream(snapshots.inputStream())) {
+            nextOffset = in.readLong();
+            for (int i = 0; i < CELLS; i++) {
+                state[i] = in.readLong();
+            }
         }
     }
 }

@@ -43,6 +43,8 @@ class ContractCoverageTest {
             "Namespace.createIfMissing(String)",
             "Namespace.createIfMissing(String, StreamConfig)",
             "Namespace.seal(String)",
+            "Namespace.txids(String)",
+            "StreamWriter.truncate(long)",
             "Namespace.openReader(String)",
             "Namespace.openReader(String, String)",
             "Namespace.openReader(String, String, ReaderOptions)",

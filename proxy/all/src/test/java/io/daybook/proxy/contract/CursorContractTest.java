@@ -150,4 +150,21 @@ class CursorContractTest extends ClientContract {
         Awaiting.until("the cursor is free", () -> stored().holder().isEmpty());
         await(open(CursorOptions.DEFAULT).commit(0));
     }
+
+    @Test
+    void refusesCommitBeyondTailAndKeepsHoldingCursor() {
+        createWith("a", "b");
+        StreamCursor cursor = await(namespace.openCursor(name, "c", CursorOptions.DEFAULT));
+
+        CompletableFuture<Void> before = cursor.commit(1);
+        CompletableFuture<Void> beyond = cursor.commit(3);
+
+        assertThatFailureOf(beyond)
+                .isInstanceOfSatisfying(
+                        StreamException.OffsetBeyondTail.class,
+                        refused -> assertThat(refused.actual()).isEqualTo(2));
+        await(before);
+        assertThat(daybook.cursors(name).get(0).offset()).isEqualTo(1);
+        await(cursor.commit(2));
+    }
 }

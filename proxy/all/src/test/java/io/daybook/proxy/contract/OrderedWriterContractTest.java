@@ -117,7 +117,7 @@ class OrderedWriterContractTest extends ClientContract {
                 }
             });
 
-            await(writer.flush());
+            assertThatFailureOf(writer.flush()).isInstanceOf(StreamException.Closed.class);
             int stored = (int) appends.stream()
                     .takeWhile(append -> !append.isCompletedExceptionally())
                     .count();

@@ -11,9 +11,11 @@ import io.daybook.namespace.LogReader;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.ProxyClient;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
@@ -27,6 +29,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -198,6 +201,29 @@ class ProxyRestartTest {
                 "daybook://host:99999",
                 "daybook://a:1,")) {
             assertThatThrownBy(() -> Daybook.connect(uri)).as(uri).isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    @Test
+    void returnsOffsetsOfNumberedAppendsOfDifferentSizesThroughLostConnections() throws IOException {
+        try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
+                Daybook daybook = connect(ClientKind.uriOf(relay.address()), Map.of())) {
+            StreamWriter writer = await(daybook.namespace().openWriter(name, WriterOptions.takingOver()));
+            List<CompletableFuture<AppendResult>> results = new ArrayList<>();
+            for (int i = 0; i < 12_000; i++) {
+                results.add(writer.append(
+                        Collections.nCopies(1 + i % 2, LogRecord.of("r")),
+                        AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, i))));
+                if (i % 3_000 == 2_999) {
+                    await(results.get(i - 2_900));
+                    relay.cut();
+                    relay.restore();
+                }
+            }
+
+            for (int i = 0; i < results.size(); i++) {
+                assertThat(await(results.get(i)).firstOffset()).isEqualTo(i + i / 2);
+            }
         }
     }
 }

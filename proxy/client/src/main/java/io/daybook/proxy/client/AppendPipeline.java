@@ -7,14 +7,15 @@ import io.daybook.proxy.client.WaitingAppends.Batch;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.wire.Failures;
-import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.OrderedMode;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.WriterOptions;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -69,6 +70,8 @@ final class AppendPipeline {
     private final StreamCalls stream;
     private final IdleProducers idleProducers;
     private final boolean ordered;
+    private final boolean stopOnRefusal;
+    private final ProxiedRequest identity;
     private final Listener listener;
     private final WaitingAppends waiting;
     private final RetrySchedule retries;
@@ -85,7 +88,7 @@ final class AppendPipeline {
     private String avoidedUrl = "";
     private boolean started;
 
-    /** In ordered mode, the failure of the first append that failed. Nothing is sent after it. */
+    /** The failure of the append at which the writer has stopped. Nothing is sent after it. */
     private @Nullable StreamException firstFailure;
 
     /** Whether the producer id was taken over from a closed writer, and no request of this writer has succeeded yet. */
@@ -96,14 +99,17 @@ final class AppendPipeline {
             StreamCalls stream,
             StreamConfig config,
             IdleProducers idleProducers,
-            boolean ordered,
+            WriterOptions options,
+            ProxiedRequest identity,
             Listener listener) {
-        this.ordered = ordered;
+        this.ordered = options.ordered();
+        this.stopOnRefusal = options.stopOnRefusal() || ordered;
+        this.identity = identity;
         this.pool = pool;
         this.stream = stream;
         this.idleProducers = idleProducers;
         this.listener = listener;
-        this.waiting = new WaitingAppends(config, pool.config().targetBatchSize());
+        this.waiting = new WaitingAppends(config, pool.config().targetBatchSize(), identity);
         this.retries = new RetrySchedule(pool, () -> "append to stream " + stream.name());
         this.stalls = new StallDetector(pool.loop(), this::onStall);
     }
@@ -130,6 +136,12 @@ final class AppendPipeline {
     void flush() {
         sendPartialBatch = true;
         send();
+    }
+
+    /** Returns the failure of the append at which the writer has stopped, or null. */
+    @Nullable
+    StreamException firstFailure() {
+        return firstFailure;
     }
 
     boolean isIdle() {
@@ -183,8 +195,11 @@ final class AppendPipeline {
         }
         while (inFlight.size() < IN_FLIGHT_MAX && !waiting.isEmpty()) {
             // If the stream rejects a request, it still stores the next one, unless the two have consecutive sequence
-            // numbers of one producer. In ordered mode, any other request must therefore wait for the responses.
-            if (ordered && !inFlight.isEmpty() && !waiting.nextIsNumberedAfter(inFlight.getLast())) {
+            // numbers of one producer. If a rejection stops the writer, any other request must therefore wait.
+            if (stopOnRefusal && !inFlight.isEmpty() && !waiting.nextIsNumberedAfter(inFlight.getLast())) {
+                return;
+            }
+            if (!inFlight.isEmpty() && waiting.sendsOneAtATime()) {
                 return;
             }
             if (inFlight.size() >= IN_FLIGHT_MIN && !waiting.fillsBatch() && !sendPartialBatch) {
@@ -243,16 +258,8 @@ final class AppendPipeline {
         producerInherited &= !anonymous;
         pool.metrics().appendLatency.record(pool.loop().clock().nanos() - batch.createdNanos());
         pool.metrics().acknowledgedBytes.add(batch.message().getSerializedSize());
-        long offset = response.getFirstOffset();
-        for (Append part : batch.parts()) {
-            long end = offset + part.records().size();
-            listener.onStored(
-                    part,
-                    anonymous && !response.getForgotten()
-                            ? new AppendResult(offset, end - 1, response.getTimestamp())
-                            : Messages.result(response));
-            offset = end;
-        }
+        waiting.onStored(batch, response.getDuplicate());
+        CombinedOutcomes.forEachResult(batch, response, listener::onStored);
         send();
     }
 
@@ -278,7 +285,13 @@ final class AppendPipeline {
         if (failure.outcome() == Outcome.UNKNOWN) {
             inDoubt = inFlight.size();
         }
-        if (renamed || isRetriable(failure)) {
+        checkReplaced(failure);
+        if (isIdle()) {
+            return;
+        }
+        if (Redirects.isFinal(failure)) {
+            giveUp(failure);
+        } else if (renamed || isRetriable(failure)) {
             retryLater(failure, proxy);
         } else if (failure.outcome() == Outcome.NOT_APPLIED && !inFlight.isEmpty() && !endsStream(failure)) {
             resetRetries();
@@ -291,6 +304,25 @@ final class AppendPipeline {
             failInFlight(failure);
             listener.onBroken(failure);
         }
+    }
+
+    /** Stops the writer if {@code failure} shows that it has been replaced, possibly after a further request. */
+    private void checkReplaced(StreamException failure) {
+        // A leader is checked before its sequence number, so its rejection does not show whether it is a duplicate.
+        if (failure instanceof StreamException.FenceRejected rejected
+                && !(rejected.writerReplaced() && identity.leader())
+                && inFlight.stream().allMatch(batch -> batch.sequence() != WaitingAppends.NO_SEQUENCE)) {
+            // The oldest request is no duplicate, so the later ones of the same producer are not stored either.
+            inDoubt = 0;
+        }
+        stream.replacement(failure, identity).whenComplete((lost, unknown) -> {
+            if (lost != null && lost.isPresent() && !isIdle()) {
+                // A session that has started meanwhile can report that a request was stored before the replacement.
+                inDoubt = session == null ? inDoubt : inFlight.size();
+                failInFlight(lost.get());
+                listener.onBroken(lost.get());
+            }
+        });
     }
 
     /**
@@ -336,7 +368,10 @@ final class AppendPipeline {
      */
     private void onRejected(StreamException failure) {
         Batch first = inFlight.remove();
-        if (first.message().hasEncoded() && failure instanceof StreamException.Invalid) {
+        if (first.combinesSequences() && splitRejected(first, failure)) {
+            return;
+        }
+        if (first.isEncoded() && failure instanceof StreamException.Invalid) {
             inFlight.addFirst(waiting.withoutEncoding(first));
             return;
         }
@@ -352,10 +387,20 @@ final class AppendPipeline {
             failInDoubt(failure);
         } else if (producerLost) {
             requeued.addAll(first.parts());
-        } else if (first.parts().size() == 1) {
-            fail(first.parts().get(0), failure);
         } else {
-            first.parts().forEach(part -> requeued.add(part.isolated()));
+            int rejected = CombinedOutcomes.rejectedCount(first, failure);
+            int reported = ordered ? Math.min(rejected, 1) : rejected;
+            first.parts().subList(0, reported).forEach(part -> fail(part, explained(failure)));
+            if (first.combinesSequences() && reported < first.parts().size()) {
+                inFlight.addFirst(waiting.slice(first, reported, first.parts().size()));
+                return;
+            }
+            if (rejected == 0 && failure instanceof StreamException.TooLarge) {
+                waiting.useSmallBatches();
+            }
+            first.parts()
+                    .subList(reported, first.parts().size())
+                    .forEach(part -> requeued.add(rejected == 0 ? part.isolated() : part));
         }
         if (first.sequence() == WaitingAppends.NO_SEQUENCE && !unknown) {
             inDoubt = Math.max(0, inDoubt - 1);
@@ -373,26 +418,69 @@ final class AppendPipeline {
     }
 
     /**
+     * Replaces a rejected request of several sequence numbers with smaller ones, if the failure does not apply to its first
+     * append. Returns false if it does.
+     */
+    private boolean splitRejected(Batch batch, StreamException failure) {
+        int count = batch.parts().size();
+        int overlap = CombinedOutcomes.splitIndex(batch, failure);
+        if (overlap == 0 && CombinedOutcomes.rejectedCount(batch, failure) > 0) {
+            return false;
+        }
+        if (failure instanceof StreamException.Invalid) {
+            waiting.stopCombiningSequences();
+        } else if (failure instanceof StreamException.TooLarge) {
+            waiting.useSmallBatches();
+        }
+        int index = overlap > 0 ? overlap : count / 2;
+        inFlight.addFirst(waiting.slice(batch, index, count));
+        inFlight.addFirst(waiting.slice(batch, 0, index));
+        // After a request that consists of duplicates, the stream may have stored the next one.
+        inDoubt = overlap > 0 ? inFlight.size() : inDoubt > 0 ? inDoubt + 1 : 0;
+        return true;
+    }
+
+    /** A proxy of an earlier release finds no records in the request of a leader. */
+    private StreamException explained(StreamException failure) {
+        return identity.leader()
+                        && failure instanceof StreamException.Invalid
+                        && String.valueOf(failure.getMessage()).contains("contains no records")
+                ? new StreamException.Unsupported(
+                        "a proxy of stream %s does not support takeovers; upgrade all proxies".formatted(stream.name()),
+                        failure)
+                : failure;
+    }
+
+    /**
      * Fails all pending appends. Later appends use a new producer id, because the requests in doubt may still be
      * stored.
      */
     private void giveUp(StreamException failure) {
         resetRetries();
-        failInFlight(failure);
+        // OwnershipLost is about the proxy here. For the application it would mean that its writer was replaced.
+        failInFlight(
+                failure instanceof StreamException.OwnershipLost
+                        ? new StreamException.Unavailable(
+                                failure.outcome(), String.valueOf(failure.getMessage()), failure)
+                        : failure);
         startNewProducer();
         StreamException unsent = new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "the append was not sent: " + failure.getMessage(), failure);
+                Outcome.NOT_APPLIED,
+                "the append was not sent: " + failure.getMessage(),
+                failure,
+                Redirects.isFinal(failure));
         waiting.removeAll().forEach(append -> fail(append, unsent));
     }
 
     private void fail(Append append, StreamException failure) {
-        if (ordered && firstFailure == null) {
+        boolean refusal = failure instanceof StreamException.TooLarge || failure instanceof StreamException.Invalid;
+        if ((ordered || (stopOnRefusal && refusal)) && firstFailure == null) {
             firstFailure = failure;
         }
         listener.onFailed(append, failure);
     }
 
-    /** In ordered mode, fails the appends behind a failed one instead of sending them again. */
+    /** Fails the appends behind the one at which the writer has stopped, instead of sending them again. */
     private void stopAfterFailure() {
         if (firstFailure != null) {
             StreamException stopped = OrderedMode.stopped(stream.name(), firstFailure);
@@ -415,10 +503,12 @@ final class AppendPipeline {
     }
 
     private void failInDoubt(StreamException failure) {
-        StreamException unknown = new StreamException.Unavailable(
-                Outcome.UNKNOWN,
-                "the append may have been stored, and its retry failed: " + failure.getMessage(),
-                failure);
+        StreamException unknown = failure instanceof StreamException.OwnershipLost
+                ? failure.withOutcome(Outcome.UNKNOWN)
+                : new StreamException.Unavailable(
+                        Outcome.UNKNOWN,
+                        "the append may have been stored, and its retry failed: " + failure.getMessage(),
+                        failure);
         for (; inDoubt > 0; inDoubt--) {
             inFlight.remove().parts().forEach(part -> fail(part, unknown));
         }

@@ -41,7 +41,10 @@ final class ChannelSource {
      * The HTTP/2 flow-control window of each call. gRPC refills the connection's window as soon as data arrives, so a
      * stalled reader does not block other calls.
      */
-    private static final int WINDOW_BYTES = 1 << 20;
+    static final int WINDOW_BYTES = 1 << 20;
+
+    /** The window for readers that the memory budget does not allow {@link #WINDOW_BYTES}. */
+    static final int NARROW_WINDOW_BYTES = 64 << 10;
 
     /** The size limit for trailers, in which a failed call carries its message and details. */
     private static final int TRAILER_BYTES_MAX = 1 << 20;
@@ -76,11 +79,12 @@ final class ChannelSource {
     // The deprecated method sets a name resolver for this channel only. The alternative is to register the resolver
     // globally, which is not reliable in a shaded library.
     @SuppressWarnings("deprecation")
-    ManagedChannel open(HostPort address) {
+    ManagedChannel open(HostPort address, int windowBytes) {
         if (closed) {
             throw ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED);
         }
         channels.removeIf(ManagedChannel::isTerminated);
+        FrameLogRedaction.install();
         ManagedChannel channel = NettyChannelBuilder.forTarget(HostResolver.TARGET, credentials())
                 .nameResolverFactory(HostResolver.factory(address, blockingWork))
                 .proxyDetector(target -> null)
@@ -95,7 +99,7 @@ final class ChannelSource {
                 // connections.
                 .keepAliveWithoutCalls(true)
                 .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .flowControlWindow(WINDOW_BYTES)
+                .flowControlWindow(windowBytes)
                 .maxInboundMessageSize(Integer.MAX_VALUE)
                 .maxInboundMetadataSize(TRAILER_BYTES_MAX)
                 .build();

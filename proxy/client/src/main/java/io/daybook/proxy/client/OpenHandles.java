@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.PositionToken;
@@ -9,7 +10,9 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,21 +27,40 @@ import java.util.concurrent.CompletableFuture;
 final class OpenHandles {
     private final ProxyPool pool;
     private final IdleProducers idleProducers;
+    private final ClientMemory memory;
     private final Set<ProxyWriter> writers = new HashSet<>();
     private final Set<ProxyReader> readers = new HashSet<>();
     private final Set<ProxyCursor> cursors = new HashSet<>();
 
-    OpenHandles(ProxyPool pool, IdleProducers idleProducers) {
+    OpenHandles(ProxyPool pool, IdleProducers idleProducers, ClientMemory memory) {
+        this.memory = memory;
         this.pool = pool;
         this.idleProducers = idleProducers;
     }
 
-    StreamWriter newWriter(StreamInfo info, WriterOptions options) {
+    CompletableFuture<StreamWriter> openWriter(StreamInfo info, WriterOptions options, WriterClaim claim) {
         if (info.sealed()) {
             throw new StreamException.SealedStream(
                     "stream %s is sealed at offset %d".formatted(info.name(), info.tail()));
         }
-        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options);
+        boolean resumes = claim.kind() == WriterClaim.Kind.RESUME;
+        if (!resumes && options.mode() == WriterOptions.Mode.WAIT && StreamCalls.isDirect(info.owner())) {
+            StreamCalls stream = new StreamCalls(pool, info.id(), info.name());
+            return stream.awaitRelease(info, Deadline.after(pool.loop().clock(), options.waitMax()))
+                    .thenApply(free -> newWriter(free, options, free.epoch(), free.tail()));
+        }
+        if (resumes || options.mode() != WriterOptions.Mode.TAKE_OVER) {
+            // The proxy checks each request of a resumed writer against its first epoch.
+            return CompletableFuture.completedFuture(
+                    newWriter(info, options, resumes ? claim.epoch() : info.epoch(), info.tail()));
+        }
+        return new StreamCalls(pool, info.id(), info.name())
+                .takeOver(info.epoch())
+                .thenApply(leader -> newWriter(info, options, leader.getEpoch(), leader.getTail()));
+    }
+
+    private StreamWriter newWriter(StreamInfo info, WriterOptions options, long epoch, long tail) {
+        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options, epoch, tail);
         writers.add(writer);
         writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
         return writer;
@@ -50,9 +72,11 @@ final class OpenHandles {
             throw new StreamException.Invalid(
                     "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream.id()));
         }
-        ProxyReader reader = new ProxyReader(pool, stream, start, options, readers::remove);
-        readers.add(reader);
-        return reader.open();
+        return stream.requireSupport(start).thenCompose(supported -> {
+            ProxyReader reader = new ProxyReader(pool, stream, start, options, memory.newReader(), readers::remove);
+            readers.add(reader);
+            return reader.open();
+        });
     }
 
     /** Returns a cursor that the caller must open. */

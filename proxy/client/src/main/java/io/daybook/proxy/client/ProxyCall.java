@@ -1,6 +1,7 @@
 package io.daybook.proxy.client;
 
 import io.daybook.base.seam.HostPort;
+import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -40,6 +41,7 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
             Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
 
     private final HostPort address;
+    private final String method;
     private final BearerToken token;
     private final CallOptions options;
     private final Function<CallOptions, ClientCall<Q, R>> factory;
@@ -52,11 +54,13 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
 
     ProxyCall(
             HostPort address,
+            String method,
             BearerToken token,
             Executor loop,
             CallOptions options,
             Function<CallOptions, ClientCall<Q, R>> factory) {
         this.address = address;
+        this.method = method;
         this.token = token;
         this.loop = loop;
         this.options = options;
@@ -96,6 +100,13 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     }
 
     private StreamException transportFailure(Status status) {
+        // The first call of a client asks for the defaults, so any other call goes to a server that is known to be a
+        // proxy.
+        if (status.getCode() == Status.Code.UNIMPLEMENTED
+                && !method.equals(AdminGrpc.getDefaultsMethod().getFullMethodName())) {
+            return new StreamException.Unsupported(
+                    "the proxy at %s does not support %s; upgrade the proxy".formatted(address, method), null);
+        }
         Throwable root = status.getCause();
         while (root != null && root.getCause() != null) {
             root = root.getCause();

@@ -33,10 +33,18 @@ final class ProxyConnection extends Channel {
     private final BearerToken token;
     private final ProxyClientMetrics metrics;
 
+    private final int windowBytes;
+    private @Nullable ProxyConnection narrow;
     private @Nullable ManagedChannel channel;
     private boolean connected;
 
     ProxyConnection(HostPort address, ChannelSource channels, BearerToken token, ProxyClientMetrics metrics) {
+        this(address, channels, token, metrics, ChannelSource.WINDOW_BYTES);
+    }
+
+    private ProxyConnection(
+            HostPort address, ChannelSource channels, BearerToken token, ProxyClientMetrics metrics, int windowBytes) {
+        this.windowBytes = windowBytes;
         this.url = channels.urlPrefix() + address;
         this.address = address;
         this.channels = channels;
@@ -47,6 +55,14 @@ final class ProxyConnection extends Channel {
     /** Returns the URL by which proxies refer to this proxy, such as {@code http://10.0.0.7:3180}. */
     String url() {
         return url;
+    }
+
+    /** Returns a second connection to the same proxy, whose calls buffer at most {@link ChannelSource#NARROW_WINDOW_BYTES}. */
+    ProxyConnection narrow() {
+        if (narrow == null) {
+            narrow = new ProxyConnection(address, channels, token, metrics, ChannelSource.NARROW_WINDOW_BYTES);
+        }
+        return narrow;
     }
 
     DataGrpc.DataStub data() {
@@ -78,9 +94,10 @@ final class ProxyConnection extends Channel {
         boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
         return new ProxyCall<>(
                 address,
+                method.getFullMethodName(),
                 token,
                 channels.executor(),
-                unary ? options.withDeadlineAfter(REQUEST_TIMEOUT) : options,
+                unary && options.getDeadline() == null ? options.withDeadlineAfter(REQUEST_TIMEOUT) : options,
                 traced -> channel().newCall(method, traced));
     }
 
@@ -92,7 +109,7 @@ final class ProxyConnection extends Channel {
         }
         ManagedChannel current = channel;
         if (current == null) {
-            current = channels.open(address);
+            current = channels.open(address, windowBytes);
             channel = current;
             watch(current, ConnectivityState.IDLE);
         }

@@ -59,7 +59,7 @@ final class ProxyCursor implements StreamCursor {
     /**
      * The pending moves (commits and resets) in the order of their calls. The first {@link #inFlight} have been sent.
      */
-    private final List<Promise<Void>> moves = new ArrayList<>();
+    private final List<Move> moves = new ArrayList<>();
 
     private int inFlight;
 
@@ -73,6 +73,8 @@ final class ProxyCursor implements StreamCursor {
     private @Nullable StreamException failure;
 
     private volatile long offset;
+
+    private record Move(long offset, Promise<Void> result) {}
 
     ProxyCursor(ProxyPool pool, StreamCalls stream, String name, CursorOptions options) {
         this.pool = pool;
@@ -139,7 +141,7 @@ final class ProxyCursor implements StreamCursor {
         }
         target = next;
         rewinds |= reset;
-        moves.add(result);
+        moves.add(new Move(next, result));
         send();
     }
 
@@ -218,7 +220,8 @@ final class ProxyCursor implements StreamCursor {
     }
 
     private List<Promise<Void>> removeMoves(int count) {
-        List<Promise<Void>> removed = List.copyOf(moves.subList(0, count));
+        List<Promise<Void>> removed =
+                moves.subList(0, count).stream().map(Move::result).toList();
         moves.subList(0, count).clear();
         inFlight = 0;
         return removed;
@@ -259,6 +262,9 @@ final class ProxyCursor implements StreamCursor {
         }
         if (!opened.isDone()) {
             onOpenFailed(failed, reason, renamed);
+        } else if (sent > 0 && reason instanceof StreamException.OffsetBeyondTail beyond && leaseEpoch != NO_EPOCH) {
+            failMovesBeyond(beyond, sent);
+            connect();
         } else if (sent > 0 && reason instanceof StreamException.Invalid && leaseEpoch != NO_EPOCH) {
             // The proxy closes the session when it rejects a move, but this client still holds the cursor.
             target = offset;
@@ -280,6 +286,16 @@ final class ProxyCursor implements StreamCursor {
             }
             reconnect = retries.retryLater(reason, this::connect);
         }
+    }
+
+    /** Fails the moves of a rejected request that are beyond the tail. The others are sent again. */
+    private void failMovesBeyond(StreamException.OffsetBeyondTail reason, int sent) {
+        List<Move> rejected = moves.subList(0, sent).stream()
+                .filter(move -> move.offset() > reason.actual())
+                .toList();
+        moves.removeAll(rejected);
+        target = moves.isEmpty() ? offset : moves.get(moves.size() - 1).offset();
+        rejected.forEach(move -> move.result().completeExceptionally(reason));
     }
 
     private void onOpenFailed(Session failed, StreamException reason, boolean renamed) {

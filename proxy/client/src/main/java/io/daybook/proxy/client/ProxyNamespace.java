@@ -31,7 +31,9 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.memory.ClientMemory;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,6 +72,7 @@ public final class ProxyNamespace extends ResolvingNamespace {
     private final ProxyPool pool;
     private final ProxyClientLoop loop;
     private final Closing closing;
+    private final ClientMemory memory = ClientMemory.ofHeap();
     private final Map<ProxyPool, OpenHandles> handles;
     // Confined to the main loop.
     private final Set<ProxyWatch> watches = new HashSet<>();
@@ -79,7 +82,8 @@ public final class ProxyNamespace extends ResolvingNamespace {
         IdleProducers idleProducers = new IdleProducers();
         this.pools = pools;
         this.handles = pools.all().stream()
-                .collect(Collectors.toUnmodifiableMap(each -> each, each -> new OpenHandles(each, idleProducers)));
+                .collect(Collectors.toUnmodifiableMap(
+                        each -> each, each -> new OpenHandles(each, idleProducers, memory)));
         this.pool = pools.main();
         this.loop = pool.loop();
         this.closing = new Closing("a proxy client", List.of(this::closeHandles, pools::close));
@@ -143,6 +147,11 @@ public final class ProxyNamespace extends ResolvingNamespace {
     /** Returns the thread on which the futures of a stream's writers, readers and cursors complete. */
     public Executor loop(StreamId stream) {
         return pools.of(stream).loop();
+    }
+
+    @Override
+    public ClientMemory memory() {
+        return memory;
     }
 
     @Override
@@ -232,14 +241,18 @@ public final class ProxyNamespace extends ResolvingNamespace {
                     .sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
                             .create(request.toBuilder().setNameVersion(version).build(), response))
                     .thenApply(created -> {
-                        requireEventTimes(request.getConfig(), created.getConfig(), "stream " + name + " was created");
+                        requireApplied(request.getConfig(), created.getConfig(), "stream " + name + " was created");
                         return handle(created);
                     });
         });
     }
 
-    /** Fails if a proxy of an earlier release has ignored the request for event times, a field that it does not know. */
-    private static void requireEventTimes(Config requested, Config applied, String change) {
+    /** Fails if a proxy of an earlier release has ignored a setting that it does not know. */
+    static void requireApplied(Config requested, Config applied, String change) {
+        if (requested.getProperties().getValuesCount() > 0 && !applied.hasProperties()) {
+            throw new StreamException.Unsupported(
+                    change + " without properties, because the proxy does not support them; upgrade the proxy", null);
+        }
         if (requested.getEventTimes() && !applied.hasEventTimes()) {
             throw new StreamException.Unsupported(
                     change + " without event times, because the proxy does not support them; upgrade the proxy", null);
@@ -313,7 +326,7 @@ public final class ProxyNamespace extends ResolvingNamespace {
     public CompletableFuture<Void> setDefaults(StreamConfig next) {
         Config request = Messages.of(Objects.requireNonNull(next, "the configuration must not be null"));
         return call(() -> this.<Config>admin((admin, response) -> admin.setDefaults(request, response))
-                .thenAccept(applied -> requireEventTimes(request, applied, "the defaults were set")));
+                .thenAccept(applied -> requireApplied(request, applied, "the defaults were set")));
     }
 
     @Override
@@ -331,9 +344,11 @@ public final class ProxyNamespace extends ResolvingNamespace {
                 caller,
                 () -> stream.get()
                         .thenCompose(calls -> openHandle(caller, calls.id(), open -> {
-                            ProxyCursor cursor = open.newCursor(calls, name, options);
-                            created.complete(cursor);
-                            return cursor.open();
+                            return calls.requireSupport(options.start()).thenCompose(supported -> {
+                                ProxyCursor cursor = open.newCursor(calls, name, options);
+                                created.complete(cursor);
+                                return cursor.open();
+                            });
                         })),
                 StreamCursor::close);
         // If the caller has cancelled, stop waiting for the current holder, so that the cursor is not acquired later.
@@ -346,26 +361,26 @@ public final class ProxyNamespace extends ResolvingNamespace {
     }
 
     /**
-     * Opens a writer. The mode in {@code options} does not apply: a proxy owns the stream, and accepts appends from any
-     * number of writers.
+     * Opens a writer. Unless it takes the stream over, it shares the stream with the other clients of the proxies.
      */
     @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
         checkNotNull(name);
-        return openWriter(pool, () -> info(name), options);
+        return openWriter(pool, () -> info(name), options, WriterClaim.NEW);
     }
 
     /** Opens a writer. {@code stream} runs on the loop of {@code caller}, and the result completes there. */
     CompletableFuture<StreamWriter> openWriter(
-            ProxyPool caller, Supplier<CompletableFuture<StreamInfo>> stream, WriterOptions options) {
+            ProxyPool caller,
+            Supplier<CompletableFuture<StreamInfo>> stream,
+            WriterOptions options,
+            WriterClaim claim) {
         Objects.requireNonNull(options, "options must not be null");
         return call(
                 caller,
                 () -> stream.get()
-                        .thenCompose(info -> openHandle(
-                                caller,
-                                info.id(),
-                                open -> CompletableFuture.completedFuture(open.newWriter(info, options)))),
+                        .thenCompose(
+                                info -> openHandle(caller, info.id(), open -> open.openWriter(info, options, claim))),
                 StreamWriter::close);
     }
 

@@ -7,9 +7,7 @@ import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.stream.Gap;
 import io.daybook.stream.PositionToken;
-import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
@@ -17,6 +15,8 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.memory.ClientMemory;
+import io.daybook.stream.memory.ReaderAccount;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
@@ -32,12 +32,21 @@ import org.jspecify.annotations.Nullable;
  * in a new session, possibly with another proxy. If no session succeeds within the retry timeout, the next read fails.
  * The reader stays usable, and a further read tries to connect again.
  *
+ * <p>A session is <em>wide</em> while the client's memory budget allows it: the proxy sends stored batches, and several
+ * responses are read ahead. Otherwise it is <em>narrow</em>: it has a small flow-control window, the proxy sends small
+ * pages of decoded records, and at most one is read ahead.
+ *
  * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread. All other state is confined to
  * the loop.
  */
 final class ProxyReader implements StreamReader {
     /** How many responses, of about 256 KiB each, are read ahead. */
     private static final int CHUNKS_AHEAD = 4;
+
+    /** What a wide session reserves: its flow-control window, and the responses that are read ahead. */
+    private static final long WIDE_BYTES = 3 << 20;
+
+    private static final int NARROW_PAGE_BYTES_MAX = 64 << 10;
 
     /** A session that stays open this long resets the retry timeout, even if it has delivered no records. */
     private static final long STABLE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -49,7 +58,8 @@ final class ProxyReader implements StreamReader {
     private final Consumer<ProxyReader> onClose;
     private final RetrySchedule retries;
     private final CompletableFuture<StreamReader> opened = new CompletableFuture<>();
-    private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
+    private final ArrayDeque<ReadChunk> chunks = new ArrayDeque<>();
+    private final ReaderAccount account;
 
     private StartPosition nextSessionStart;
     private @Nullable Session session;
@@ -60,14 +70,17 @@ final class ProxyReader implements StreamReader {
     /** A failure to report once the application has read all buffered chunks. */
     private @Nullable StreamException failure;
 
+    /** The heap that the result of the last read uses. */
+    private long pageBytes;
+
+    /** The size of the last response with records, or -1. */
+    private long lastChunkBytes = -1;
+
     private boolean proxyDecodes;
     private boolean endOfStream;
     private boolean closed;
 
     private volatile long offset;
-
-    /** A buffered read response. The application has received the first {@code delivered} of its records. */
-    private record Chunk(Records records, long next, int bytes, int delivered) {}
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
 
@@ -76,7 +89,9 @@ final class ProxyReader implements StreamReader {
             StreamCalls stream,
             StartPosition start,
             ReaderOptions options,
+            ReaderAccount account,
             Consumer<ProxyReader> onClose) {
+        this.account = account;
         this.pool = pool;
         this.loop = pool.loop();
         this.stream = stream;
@@ -95,36 +110,104 @@ final class ProxyReader implements StreamReader {
 
     private void connect(ProxyConnection proxy) {
         reconnect = null;
-        session = new Session(proxy);
-        proxy.data()
-                .readSession(
-                        ReadRequest.newBuilder()
-                                .setStream(stream.name())
-                                .setId(stream.id().value())
-                                .setFrom(Messages.of(nextSessionStart))
-                                .addAllSkip(Messages.of(options))
-                                .setStored(!proxyDecodes)
-                                .build(),
-                        session);
+        long allowance = account.allowance();
+        boolean wide = allowance >= 2 * WIDE_BYTES + 4 * lastChunkBytes;
+        ReadRequest.Builder request = ReadRequest.newBuilder()
+                .setStream(stream.name())
+                .setId(stream.id().value())
+                .setFrom(Messages.of(nextSessionStart))
+                .addAllSkip(Messages.of(options))
+                .setStored(options.stored() || (wide && !proxyDecodes));
+        if (!wide) {
+            int bytesMax = (int) Math.min(NARROW_PAGE_BYTES_MAX, allowance / 2);
+            request.setMaxBytes(bytesMax / 2).setLimit((int) (bytesMax / 2 / ClientMemory.heapBytes(0, 0)));
+        }
+        session = new Session(proxy, wide);
+        (wide ? proxy : proxy.narrow()).data().readSession(request.build(), session);
+        account.set(heldBytes());
     }
 
-    private void onChunk(ReceivedBatches received, int bytes, Session source) {
-        Records records = received.records();
+    private long heldBytes() {
+        long held = pageBytes;
+        for (ReadChunk chunk : chunks) {
+            held += chunk.heapBytes();
+        }
+        if (session == null) {
+            return held;
+        }
+        return session.wide
+                ? Math.max(WIDE_BYTES, held + ChannelSource.WINDOW_BYTES)
+                : held + ChannelSource.NARROW_WINDOW_BYTES;
+    }
+
+    /** Adapts the session to the memory that is available now, and requests as many responses as it allows. */
+    private void adapt() {
+        Session current = session;
+        if (current == null || !current.responded || endOfStream) {
+            account.set(heldBytes());
+            return;
+        }
+        long allowance = account.allowance();
+        if (current.wide && heldBytes() > 2 * WIDE_BYTES + allowance) {
+            restartAtOffset(current.proxy);
+        } else if (current.wide
+                ? chunks.isEmpty() && allowance < WIDE_BYTES
+                : allowance >= 4 * (WIDE_BYTES + 2 * lastChunkBytes)) {
+            cancelSession();
+            connect(current.proxy);
+        } else {
+            // A large response is fetched only for a read that waits for it.
+            boolean small = lastChunkBytes >= 0
+                    && lastChunkBytes
+                            <= (current.wide ? Math.max(allowance / CHUNKS_AHEAD, WIDE_BYTES / 8) : allowance);
+            int ahead = small
+                    ? (current.wide ? CHUNKS_AHEAD : 1)
+                    : waiting != null || (current.wide && lastChunkBytes < 0) ? 1 : 0;
+            current.requestUpTo(ahead - chunks.size());
+            account.set(heldBytes());
+        }
+    }
+
+    /** Discards what was read ahead, and continues at the application's position in a new session. */
+    private void restartAtOffset(ProxyConnection proxy) {
+        cancelSession();
+        discardChunks();
+        nextSessionStart = StartPosition.offset(offset);
+        endOfStream = false;
+        failure = null;
+        connect(proxy);
+    }
+
+    private void cancelSession() {
+        if (session != null) {
+            session.cancel();
+            session = null;
+        }
+        if (reconnect != null) {
+            reconnect.cancel();
+        }
+    }
+
+    private void discardChunks() {
+        chunks.forEach(chunk -> pool.metrics().readAheadBytes.add(-chunk.responseBytes()));
+        chunks.clear();
+    }
+
+    private void onChunk(ReadChunk received, Session source) {
         nextSessionStart = StartPosition.offset(received.next());
-        endOfStream = records.endOfStream();
+        endOfStream = received.endOfStream();
         if (!opened.isDone()) {
             offset = received.next();
             opened.complete(this);
         }
-        if (!records.isEmpty()) {
+        if (received.hasRecords()) {
             long lagMillis = Math.max(0, loop.clock().millis() - received.timestamp());
             pool.metrics().readLag.record(TimeUnit.MILLISECONDS.toNanos(lagMillis));
+            lastChunkBytes = received.heapBytes();
         }
-        if (!records.isEmpty() || !records.gaps().isEmpty() || endOfStream) {
-            chunks.add(new Chunk(records, received.next(), bytes, 0));
-            pool.metrics().readAheadBytes.add(bytes);
-        } else {
-            source.requestMore();
+        if (received.hasRecords() || received.hasGaps() || endOfStream) {
+            chunks.add(received);
+            pool.metrics().readAheadBytes.add(received.responseBytes());
         }
         if (received.failure() != null) {
             session = null;
@@ -132,6 +215,7 @@ final class ProxyReader implements StreamReader {
             onUnreadableBatch(received.failure(), source.proxy);
         }
         deliver();
+        adapt();
     }
 
     /**
@@ -185,13 +269,15 @@ final class ProxyReader implements StreamReader {
         }
         stopWaiting();
         waiting = read;
+        pageBytes = 0;
         if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
             connect(pool.preferredProxy());
         }
         boolean ready = !chunks.isEmpty() || endOfStream || failure != null;
         (ready ? pool.metrics().readyReads : pool.metrics().awaitedReads).increment();
-        if (ready) {
-            deliver();
+        deliver();
+        adapt();
+        if (waiting == null) {
             return;
         }
         long nanos = Deadline.after(loop.clock(), maxWait).remainingNanos(loop.clock());
@@ -211,15 +297,17 @@ final class ProxyReader implements StreamReader {
 
     private void deliver() {
         WaitingRead read = waiting;
-        Chunk chunk = chunks.peek();
+        ReadChunk chunk = chunks.peek();
         StreamException reason = failure;
         if (read == null || (chunk == null && !endOfStream && reason == null)) {
             return;
         }
-        stopWaiting();
         if (chunk != null) {
             deliver(chunk, read);
-        } else if (reason == null) {
+            return;
+        }
+        stopWaiting();
+        if (reason == null) {
             read.result().complete(new Records(List.of(), true));
         } else if (read.result().completeExceptionally(reason)) {
             failure = null;
@@ -227,34 +315,28 @@ final class ProxyReader implements StreamReader {
     }
 
     /** Completes a read with records of {@code chunk}. Consumes nothing if the caller has cancelled the read. */
-    private void deliver(Chunk chunk, WaitingRead read) {
-        List<ReadRecord> all = chunk.records().records();
-        int end = chunk.delivered();
-        long bytes = 0;
-        while (end < all.size() && end - chunk.delivered() < read.maxRecords() && bytes < read.maxBytes()) {
-            bytes += all.get(end++).content().contentBytes();
+    private void deliver(ReadChunk chunk, WaitingRead read) {
+        ReadChunk.Page page;
+        try {
+            page = chunk.peek(read.maxRecords(), read.maxBytes(), account);
+        } catch (StreamException.Corrupt | StreamException.Unsupported unreadable) {
+            // The proxy reports or skips the damaged records according to the reader's options.
+            proxyDecodes = true;
+            restartAtOffset(pool.preferredProxy());
+            return;
         }
-        boolean chunkConsumed = end == all.size();
-        List<Gap> gaps = chunk.delivered() == 0 ? chunk.records().gaps() : List.of();
-        Records records = new Records(
-                all.subList(chunk.delivered(), end),
-                chunkConsumed && chunk.records().endOfStream(),
-                gaps,
-                chunk.records().batches());
+        stopWaiting();
         long before = offset;
-        offset = chunkConsumed ? chunk.next() : all.get(end - 1).offset() + 1;
-        if (!read.result().complete(records)) {
+        offset = page.next();
+        if (!read.result().complete(page.records())) {
             offset = before;
             return;
         }
-        chunks.remove();
-        if (!chunkConsumed) {
-            chunks.addFirst(new Chunk(chunk.records(), chunk.next(), chunk.bytes(), end));
-            return;
-        }
-        pool.metrics().readAheadBytes.add(-chunk.bytes());
-        if (session != null) {
-            session.requestMore();
+        pageBytes = page.heapBytes();
+        chunk.consume(page);
+        if (page.last()) {
+            chunks.remove();
+            pool.metrics().readAheadBytes.add(-chunk.responseBytes());
         }
     }
 
@@ -283,15 +365,9 @@ final class ProxyReader implements StreamReader {
             return;
         }
         closed = true;
-        if (session != null) {
-            session.cancel();
-            session = null;
-        }
-        if (reconnect != null) {
-            reconnect.cancel();
-        }
-        chunks.forEach(chunk -> pool.metrics().readAheadBytes.add(-chunk.bytes()));
-        chunks.clear();
+        cancelSession();
+        discardChunks();
+        account.set(0);
         pool.metrics().readers.add(-1);
         onClose.accept(this);
         WaitingRead read = waiting;
@@ -311,25 +387,29 @@ final class ProxyReader implements StreamReader {
         private final ProxyConnection proxy;
         private final String requestedName = stream.name();
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
+        private final boolean wide;
+        private int requested = 1;
         private boolean responded;
         private long respondedNanos;
         private long nextOffset;
 
-        Session(ProxyConnection proxy) {
+        Session(ProxyConnection proxy, boolean wide) {
             this.proxy = proxy;
+            this.wide = wide;
         }
 
         @Override
         public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
             call = started;
-            // Buffered chunks from an earlier session count towards the read-ahead limit. One more response is
-            // requested whenever a chunk is consumed.
-            started.disableAutoRequestWithInitial(Math.max(0, CHUNKS_AHEAD - chunks.size()));
+            // The first response has only the position.
+            started.disableAutoRequestWithInitial(1);
         }
 
-        void requestMore() {
-            if (call != null) {
-                call.request(1);
+        /** Makes sure that {@code responses} responses have been requested and have not arrived. */
+        void requestUpTo(int responses) {
+            if (call != null && responses > requested) {
+                call.request(responses - requested);
+                requested = responses;
             }
         }
 
@@ -350,9 +430,10 @@ final class ProxyReader implements StreamReader {
                 responded = true;
                 respondedNanos = loop.clock().nanos();
             }
-            ReceivedBatches received = ReceivedBatches.read(response, stream.id(), nextOffset, options);
+            requested--;
+            ReadChunk received = new ReadChunk(response, stream.id(), nextOffset, options);
             nextOffset = received.next();
-            onChunk(received, response.getSerializedSize(), this);
+            onChunk(received, this);
         }
 
         @Override

@@ -12,6 +12,8 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
 import java.util.Objects;
@@ -43,7 +45,17 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
-        return namespace.openWriter(calls.pool(), calls::describe, options);
+        return openWriter(options, WriterClaim.NEW);
+    }
+
+    @Override
+    public CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
+        return namespace.openWriter(calls.pool(), calls::describe, options, claim);
+    }
+
+    @Override
+    public CompletableFuture<TxidRange> txids() {
+        return namespace.call(id(), calls::txids);
     }
 
     @Override
@@ -99,11 +111,19 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
         return namespace.call(id(), () -> calls.truncationOffset(beforeMillis, callerMillis));
     }
 
-    /** {@code options} do not apply: the proxy that owns the stream seals it. */
+    /** The proxy that owns the stream seals it. With a takeover, a direct owner is fenced first. */
     @Override
     public CompletableFuture<StreamInfo> seal(WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        return namespace.call(id(), calls::seal);
+        if (options.mode() != WriterOptions.Mode.TAKE_OVER) {
+            return namespace.call(id(), calls::seal);
+        }
+        return namespace.call(
+                id(),
+                () -> calls.describe()
+                        .thenCompose(info -> StreamCalls.isDirect(info.owner())
+                                ? calls.takeOver(info.epoch()).thenCompose(leader -> calls.seal())
+                                : calls.seal()));
     }
 
     @Override

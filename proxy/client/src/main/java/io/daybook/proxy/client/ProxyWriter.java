@@ -1,13 +1,16 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Promise;
 import io.daybook.proxy.client.WaitingAppends.Append;
+import io.daybook.proxy.wire.Failures;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.OrderedMode;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -15,6 +18,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
@@ -27,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A writer that appends through a proxy. This class validates appends, limits the size of the queue, and keeps other
@@ -39,16 +45,20 @@ final class ProxyWriter implements StreamWriter {
     /** The bytes that a record counts towards the queue limit, in addition to its content. */
     private static final long RECORD_OVERHEAD_BYTES = 16;
 
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyWriter.class);
+
     private final ProxyClientLoop loop;
     private final ProxyClientMetrics metrics;
     private final StreamCalls stream;
     private final StreamConfig config;
-    private final long epoch;
+    private final SizeLimits limits;
+    private final ProxiedRequest identity;
     private final long queueBytesMax;
     private final boolean stopOnRefusal;
     private final boolean ordered;
     private final AppendPipeline pipeline;
     private final Promise<Void> ended;
+    private final Promise<Void> sealed;
 
     /** Completed by the thread that calls close, seal or abort, to wake the appends that wait for space. */
     private final CompletableFuture<Void> closeRequested = new CompletableFuture<>();
@@ -71,7 +81,17 @@ final class ProxyWriter implements StreamWriter {
     private @Nullable Supplier<StreamException> rejection;
 
     private boolean sealing;
+
+    /** The conditions of the seal. */
+    private AppendOptions sealGuard = AppendOptions.DEFAULT;
+
     private boolean stopped;
+
+    /** The commands that have been sent and have no response. */
+    private int commands;
+
+    /** Whether the last append has failed in an outage. The writer may then be reopened, so it must stay the leader. */
+    private boolean interrupted;
 
     /** With {@code stopOnRefusal}: the failure of the first append that was rejected before it was queued. */
     private volatile @Nullable StreamException stoppedBy;
@@ -83,18 +103,33 @@ final class ProxyWriter implements StreamWriter {
     private record Flush(long appends, CompletableFuture<Void> done) {}
 
     ProxyWriter(ProxyPool pool, IdleProducers idleProducers, StreamInfo info, WriterOptions options) {
+        this(pool, idleProducers, info, options, info.epoch(), info.tail());
+    }
+
+    /** @param epoch the epoch in which the writer was opened, or has taken the stream over */
+    ProxyWriter(
+            ProxyPool pool,
+            IdleProducers idleProducers,
+            StreamInfo info,
+            WriterOptions options,
+            long epoch,
+            long tail) {
         this.ordered = options.ordered();
         this.stopOnRefusal = options.stopOnRefusal() || ordered;
         this.loop = pool.loop();
         this.metrics = pool.metrics();
         this.stream = new StreamCalls(pool, info.id(), info.name());
         this.config = info.config();
-        this.epoch = info.epoch();
+        this.limits = new SizeLimits(loop, stream, config);
+        this.identity = ProxiedRequest.of(epoch, options.mode() == WriterOptions.Mode.TAKE_OVER);
         this.queueBytesMax = pool.config().queueSizeMax().bytes();
-        this.pipeline = new AppendPipeline(pool, stream, config, idleProducers, ordered, new Results());
+        this.pipeline = new AppendPipeline(pool, stream, config, idleProducers, options, identity, new Results());
         this.ended = loop.promise();
-        this.committedTail = info.tail();
-        this.assignedTail = info.tail();
+        this.sealed = loop.promise();
+        ended.whenComplete((done, failure) ->
+                sealed.completeExceptionally(failure != null ? failure : closedFailure(Outcome.UNKNOWN, "aborted")));
+        this.committedTail = tail;
+        this.assignedTail = tail;
     }
 
     @Override
@@ -122,10 +157,8 @@ final class ProxyWriter implements StreamWriter {
             }
             return CompletableFuture.failedFuture(rejected);
         }
-        boolean conditional = options.expectedOffset() != AppendOptions.ANY_OFFSET
-                || options.fence() != AppendOptions.NO_FENCE
-                || options.producer() != null;
-        Append append = new Append(copy, options, bytes, conditional, loop.promise());
+
+        Append append = new Append(copy, options, bytes, false, loop.promise());
         inOrder(() -> accept(append));
         return append.result();
     }
@@ -139,7 +172,7 @@ final class ProxyWriter implements StreamWriter {
     }
 
     /**
-     * Checks the limits that the stream's owner would check, and returns how many bytes the records count towards the
+     * Checks what the stream's owner would reject, and returns how many bytes the records count towards the
      * queue limit.
      */
     private long validate(List<LogRecord> records) {
@@ -147,18 +180,12 @@ final class ProxyWriter implements StreamWriter {
             throw new StreamException.Invalid("an append to stream %s has no records".formatted(stream.name()));
         }
         long queued = 0;
+        long largest = 0;
         long encoded = RecordFormat.headerBytes(config.eventTimes());
         boolean needsTxids = config.txidMode() == TxidMode.APPLICATION;
         for (LogRecord record : records) {
             long content = record.contentBytes();
-            if (content > config.recordSizeMax().bytes()) {
-                throw new StreamException.TooLarge(
-                        "a record of %d bytes for stream %s is over the limit of %d; nothing was sent"
-                                .formatted(
-                                        content,
-                                        stream.name(),
-                                        config.recordSizeMax().bytes()));
-            }
+            largest = Math.max(largest, content);
             if (needsTxids != (record.txid() != LogRecord.NO_TXID)) {
                 throw new StreamException.Invalid(
                         needsTxids
@@ -172,14 +199,7 @@ final class ProxyWriter implements StreamWriter {
             queued += content + RECORD_OVERHEAD_BYTES;
             encoded += OpenBatch.sizeMax(record);
         }
-        if (encoded > config.batchSizeMax().bytes()) {
-            throw new StreamException.TooLarge(
-                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append fewer records at a time"
-                            .formatted(
-                                    encoded,
-                                    stream.name(),
-                                    config.batchSizeMax().bytes()));
-        }
+        limits.check(largest, encoded);
         return queued;
     }
 
@@ -252,12 +272,59 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> flush() {
-        return afterAppends(() -> CompletableFuture.completedFuture(null));
+        Supplier<CompletableFuture<Void>> done = () -> CompletableFuture.completedFuture(null);
+        return afterAppends(ordered ? () -> unlessStopped("flush", done) : done);
+    }
+
+    /** Starts {@code operation}, unless this writer has stopped at a failed append. */
+    private <T> CompletableFuture<T> unlessStopped(String name, Supplier<CompletableFuture<T>> operation) {
+        StreamException cause = pipeline.firstFailure() != null ? pipeline.firstFailure() : stoppedBy;
+        return cause == null
+                ? operation.get()
+                : CompletableFuture.failedFuture(OrderedMode.stopped(name, stream.name(), cause));
+    }
+
+    @Override
+    public CompletableFuture<Long> execute(WriterCommand command) {
+        if (command.kind() == WriterCommand.Kind.SEAL) {
+            return seal(command.guard()).thenApply(ignored -> committedTail);
+        }
+        if (command.offset() < 0) {
+            return CompletableFuture.failedFuture(new StreamException.Invalid(
+                    "cannot truncate stream %s to the negative offset %d".formatted(stream.name(), command.offset())));
+        }
+        return afterAppends(() -> command.kind() == WriterCommand.Kind.TRUNCATE
+                ? unlessStopped("truncate", () -> send(command))
+                : send(command));
+    }
+
+    /** Sends a command in the name of this writer, and stops the writer if it has been replaced. */
+    private CompletableFuture<Long> send(WriterCommand command) {
+        commands++;
+        return stream.execute(command.withGuard(command.guard().withProxied(identity)))
+                .whenComplete((tail, failure) -> {
+                    commands--;
+                    if (failure != null && Futures.cause(failure) instanceof StreamException.OwnershipLost lost) {
+                        onBroken(lost);
+                    }
+                    loop.post(this::onProgress);
+                });
+    }
+
+    /** Starts {@code operation} after confirming that a leader has not been replaced. */
+    private <T> CompletableFuture<T> ifStillLeader(Supplier<CompletableFuture<T>> operation) {
+        return identity.leader()
+                ? send(barrierWith(AppendOptions.NO_FENCE)).thenCompose(tail -> operation.get())
+                : operation.get();
+    }
+
+    private static WriterCommand barrierWith(long fence) {
+        return WriterCommand.of(WriterCommand.Kind.BARRIER, AppendOptions.DEFAULT.withFence(fence));
     }
 
     @Override
     public CompletableFuture<Long> barrier() {
-        return afterAppends(stream::barrier);
+        return afterAppends(() -> identity.leader() ? send(barrierWith(AppendOptions.NO_FENCE)) : stream.barrier());
     }
 
     /**
@@ -273,7 +340,8 @@ final class ProxyWriter implements StreamWriter {
         Promise<Long> result = loop.promise();
         inOrder(() -> {
             fencing = true;
-            CompletableFuture<Long> fenced = whenFlushed(() -> stream.fence(value));
+            CompletableFuture<Long> fenced =
+                    whenFlushed(() -> identity.leader() ? send(barrierWith(value)) : stream.fence(value));
             result.follow(fenced);
             fenced.whenComplete((tail, failure) -> loop.post(this::endFencing));
         });
@@ -289,13 +357,13 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Long> lastSequence(long producer) {
-        return afterAppends(() -> stream.lastSequence(producer));
+        return afterAppends(() -> ifStillLeader(() -> stream.lastSequence(producer)));
     }
 
     @Override
     public CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
         Objects.requireNonNull(attempt, "attempt must not be null");
-        return afterAppends(() -> stream.resolve(attempt));
+        return afterAppends(() -> ifStillLeader(() -> stream.resolve(attempt)));
     }
 
     @Override
@@ -334,11 +402,15 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> seal() {
+        return seal(AppendOptions.DEFAULT);
+    }
+
+    private CompletableFuture<Void> seal(AppendOptions guard) {
         closeRequested.complete(null);
         Promise<Void> result = loop.promise();
         inOrder(() -> {
             if (sealing) {
-                result.follow(ended);
+                result.follow(sealed);
                 return;
             }
             if (rejection != null) {
@@ -346,8 +418,9 @@ final class ProxyWriter implements StreamWriter {
                 return;
             }
             sealing = true;
+            sealGuard = guard;
             rejection = () -> new StreamException.SealedStream("stream %s is sealed".formatted(stream.name()));
-            result.follow(ended);
+            result.follow(sealed);
             pipeline.flush();
             onProgress();
         });
@@ -390,15 +463,80 @@ final class ProxyWriter implements StreamWriter {
             awaitingSpace.clear();
             waiters.forEach(waiter -> waiter.complete(null));
         }
-        if (rejection != null && !stopped && pipeline.isIdle()) {
+        if (rejection != null && !stopped && pipeline.isIdle() && commands == 0) {
             stopped = true;
             pipeline.finish();
             if (sealing) {
-                ended.follow(stream.seal().thenRun(() -> {}));
+                unlessStopped("seal", this::sendSeal).whenComplete((done, failure) -> onSealResult(failure));
             } else {
-                ended.complete(null);
+                endGracefully();
             }
         }
+    }
+
+    private CompletableFuture<Void> sendSeal() {
+
+        return send(WriterCommand.of(WriterCommand.Kind.SEAL, sealGuard))
+                .thenRun(() -> {})
+                // Proxies of earlier releases have no commands.
+                .exceptionallyCompose(
+                        failure -> !identity.leader() && Futures.cause(failure) instanceof StreamException.Unsupported
+                                ? sealWithoutCommand()
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Void> sealWithoutCommand() {
+        CompletableFuture<?> fenced = sealGuard.fence() == AppendOptions.NO_FENCE
+                ? CompletableFuture.completedFuture(null)
+                : stream.fence(sealGuard.fence());
+        return fenced.thenCompose(done -> stream.seal()).thenRun(() -> {});
+    }
+
+    private void onSealResult(@Nullable Throwable thrown) {
+        Throwable failure = thrown == null ? null : Futures.cause(thrown);
+        if (failure == null) {
+            sealed.complete(null);
+            ended.complete(null);
+            return;
+        }
+        rejection = () -> closedFailure(Outcome.NOT_APPLIED, "closed");
+        sealed.completeExceptionally(failure);
+        if (failure instanceof StreamException.Closed || failure instanceof StreamException.FenceRejected) {
+            // Only the seal was refused.
+            endGracefully();
+        } else {
+            ended.completeExceptionally(failure);
+        }
+    }
+
+    private void endGracefully() {
+        if (!identity.leader() || interrupted) {
+            ended.complete(null);
+            return;
+        }
+        stream.resign(identity).whenComplete((done, failure) -> {
+            if (failure != null) {
+                // The leadership also ends with the next takeover, or the first append of a new writer.
+                LOG.debug(
+                        "stream={} was not released by its leader: {}",
+                        stream.name(),
+                        Failures.from(failure).getMessage());
+            }
+            ended.complete(null);
+        });
+    }
+
+    private void onBroken(StreamException failure) {
+        // A command can find that the writer was replaced while later appends are in flight.
+        StreamException sentFailure =
+                failure instanceof StreamException.OwnershipLost ? failure.withOutcome(Outcome.UNKNOWN) : failure;
+        stop(
+                sentFailure,
+                () -> failure.endsWriter()
+                        ? failure.withOutcome(Outcome.NOT_APPLIED)
+                        : closedFailure(
+                                Outcome.NOT_APPLIED, "closed after a failure (%s)".formatted(failure.getMessage())));
+        ended.completeExceptionally(failure);
     }
 
     private StreamException closedFailure(Outcome outcome, String how) {
@@ -414,7 +552,7 @@ final class ProxyWriter implements StreamWriter {
     /** Returns the stream's epoch when this writer was opened. The owner is a proxy, and may change. */
     @Override
     public long epoch() {
-        return epoch;
+        return identity.writerEpoch();
     }
 
     /**
@@ -435,6 +573,7 @@ final class ProxyWriter implements StreamWriter {
         @Override
         public void onStored(Append append, AppendResult result) {
             committedTail = Math.max(committedTail, result.lastOffset() + 1);
+            interrupted = false;
             onFinished(append);
             append.result().complete(result);
         }
@@ -442,6 +581,7 @@ final class ProxyWriter implements StreamWriter {
         @Override
         public void onFailed(Append append, StreamException failure) {
             metrics.appendFailures.count(failure);
+            interrupted |= failure instanceof StreamException.Unavailable unavailable && !unavailable.isFinal();
             onFinished(append);
             assignedTail = committedTail + pendingRecords;
             append.result().completeExceptionally(failure);
@@ -460,13 +600,7 @@ final class ProxyWriter implements StreamWriter {
 
         @Override
         public void onBroken(StreamException failure) {
-            stop(failure, () -> switch (failure.code()) {
-                case DELETED -> new StreamException.Deleted(Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()));
-                case SEALED -> new StreamException.SealedStream(String.valueOf(failure.getMessage()));
-                default ->
-                    closedFailure(Outcome.NOT_APPLIED, "closed after a failure (%s)".formatted(failure.getMessage()));
-            });
-            ended.completeExceptionally(failure);
+            ProxyWriter.this.onBroken(failure);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.daybook.proxy.client;
 
 import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.proxy.wire.UnaryCall;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -87,7 +88,13 @@ final class RetriedCall<T> {
         StreamException failure = Failures.from(thrown);
         if (pool.isClosed()) {
             result.completeExceptionally(ProxyClientLoop.closedFailure(Outcome.UNKNOWN));
-        } else if (failure instanceof StreamException.Unavailable) {
+        } else if (failure instanceof StreamException.OwnershipLost) {
+            // The proxy has lost the stream, which does not affect this client.
+            StreamException moved =
+                    new StreamException.Unavailable(failure.outcome(), String.valueOf(failure.getMessage()), failure);
+            unknownOutcomeFailure = moved.outcome() == Outcome.UNKNOWN ? moved : unknownOutcomeFailure;
+            retryLater(moved);
+        } else if (failure instanceof StreamException.Unavailable && !Redirects.isFinal(failure)) {
             onUnavailable(proxy, failure);
         } else if (failure instanceof StreamException.Throttled) {
             retryLater(failure);

@@ -1,7 +1,10 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.time.Deadline;
 import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorList;
 import io.daybook.proxy.proto.CursorRequest;
@@ -18,19 +21,29 @@ import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TailRequest;
 import io.daybook.proxy.proto.TailResponse;
+import io.daybook.proxy.proto.TakeOverRequest;
+import io.daybook.proxy.proto.TakeOverResponse;
 import io.daybook.proxy.proto.TruncateRequest;
+import io.daybook.proxy.proto.TxidsResponse;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendAttempt;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.CursorInfo;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.WriterCommand;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +52,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unary gRPC calls for one stream. Requests carry the stream's id and its latest known name, and are retried with
@@ -48,6 +62,10 @@ import java.util.function.UnaryOperator;
  * thread.
  */
 final class StreamCalls {
+    private static final int TAKEOVER_ATTEMPTS_MAX = 10;
+    private static final Duration RELEASE_POLL_INTERVAL = Duration.ofMillis(200);
+    private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(5);
+
     private final ProxyPool pool;
     private final StreamId id;
     private volatile String name;
@@ -141,6 +159,128 @@ final class StreamCalls {
                 .thenApply(TailResponse::getTail);
     }
 
+    CompletableFuture<TxidRange> txids() {
+        return this.<TxidsResponse>send((proxy, response) -> proxy.data().txids(request(name), response))
+                .thenApply(Messages::txids);
+    }
+
+    /** Fails with Unsupported if the proxy is too old for {@code position}, which it would take for the head. */
+    CompletableFuture<?> requireSupport(StartPosition position) {
+        return position.kind() == StartPosition.Kind.EXACT_TXID ? txids() : CompletableFuture.completedFuture(null);
+    }
+
+    /** Makes this client the leader of the stream, which was last seen at {@code epoch}. */
+    CompletableFuture<TakeOverResponse> takeOver(long epoch) {
+        return takeOver(epoch, 1);
+    }
+
+    private CompletableFuture<TakeOverResponse> takeOver(long epoch, int attempt) {
+        return this.<TakeOverResponse>send((proxy, response) -> proxy.data()
+                        .takeOver(
+                                TakeOverRequest.newBuilder()
+                                        .setStream(name)
+                                        .setId(id.value())
+                                        .setEpoch(epoch)
+                                        .build(),
+                                response))
+                .exceptionallyCompose(failure -> {
+                    if (!(Futures.cause(failure) instanceof StreamException.ConditionFailed changed)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    if (attempt == TAKEOVER_ATTEMPTS_MAX) {
+                        throw new StreamException.Unavailable(
+                                Outcome.UNKNOWN,
+                                "cannot take stream %s over, because its owner keeps changing; retry later"
+                                        .formatted(name),
+                                changed);
+                    }
+                    return takeOver(changed.actual(), attempt + 1);
+                });
+    }
+
+    /** Executes a command, and completes with the tail. Fails with OwnershipLost if the writer has been replaced. */
+    CompletableFuture<Long> execute(WriterCommand command) {
+        RetriedChange<TailResponse> change = new RetriedChange<>(pool, this::followRename);
+        return change.send((proxy, response) -> proxy.data().command(request(command), response))
+                .thenApply(TailResponse::getTail)
+                .exceptionallyCompose(thrown -> {
+                    StreamException failure = Failures.from(thrown);
+                    if (command.kind() == WriterCommand.Kind.SEAL
+                            && failure instanceof StreamException.SealedStream
+                            && change.inDoubt()) {
+                        return describe().thenApply(StreamInfo::tail);
+                    }
+                    return replacement(failure, command.guard().proxied()).thenCompose(lost -> {
+                        if (lost.isPresent()) {
+                            throw lost.get().withOutcome(change.inDoubt() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED);
+                        }
+                        if (command.kind() == WriterCommand.Kind.BARRIER || failure.endsWriter()) {
+                            throw failure;
+                        }
+                        return change.failure(failure).thenApply(TailResponse::getTail);
+                    });
+                });
+    }
+
+    /** Ends a leadership, without waiting for proxies that are unavailable. */
+    CompletableFuture<TailResponse> resign(ProxiedRequest leader) {
+        WriterCommand command = WriterCommand.of(WriterCommand.Kind.RESIGN, AppendOptions.DEFAULT.withProxied(leader));
+        return RetriedCall.probe(
+                pool,
+                (proxy, response) ->
+                        proxy.data().withDeadlineAfter(RESIGN_TIMEOUT).command(request(command), response));
+    }
+
+    private CommandRequest request(WriterCommand command) {
+        return Messages.of(command).setStream(name).setId(id.value()).build();
+    }
+
+    /**
+     * Completes with an OwnershipLost if {@code failure} shows that {@code writer} has been replaced. A proxy cannot check
+     * a leader while a direct writer owns the stream. Its report of that owner may be older than the leader, so it is
+     * confirmed with a new request.
+     */
+    CompletableFuture<Optional<StreamException>> replacement(StreamException failure, ProxiedRequest writer) {
+        if (failure instanceof StreamException.FenceRejected rejected && rejected.writerReplaced()) {
+            return CompletableFuture.completedFuture(Optional.of(new StreamException.OwnershipLost(
+                    Outcome.NOT_APPLIED, null, String.valueOf(failure.getMessage()))));
+        }
+        if (!writer.leader() || !isDirect(Redirects.owner(failure))) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return describe()
+                .thenApply(info -> !isDirect(info.owner())
+                        ? Optional.empty()
+                        : Optional.of(new StreamException.OwnershipLost(
+                                Outcome.NOT_APPLIED,
+                                info.owner(),
+                                "stream %s: the writer of epoch %d was replaced by a direct writer; open a new writer, and read the new records before you append"
+                                        .formatted(name, writer.writerEpoch()))));
+    }
+
+    /**
+     * Waits until no direct writer owns the stream, and describes it. Fails with Owned if a live one still does at the deadline.
+     */
+    CompletableFuture<StreamInfo> awaitRelease(StreamInfo seen, Deadline deadline) {
+        if (!isDirect(seen.owner())) {
+            return CompletableFuture.completedFuture(seen);
+        }
+        // The barrier makes a proxy acquire the stream. That waits for some seconds, and replaces an owner that has
+        // crashed.
+        return barrier()
+                .thenCompose(tail -> describe())
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Owned
+                                && !deadline.expired(pool.loop().clock())
+                        ? Async.delay(pool.loop(), RELEASE_POLL_INTERVAL)
+                                .thenCompose(waited -> describe())
+                                .thenCompose(info -> awaitRelease(info, deadline))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    static boolean isDirect(@Nullable StreamOwner owner) {
+        return owner != null && !Redirects.isProxy(owner.address());
+    }
+
     CompletableFuture<StreamInfo> seal() {
         RetriedChange<Stream> change = new RetriedChange<>(pool, this::followRename);
         // Verify the id first, because proxies of early releases ignore it and would seal any stream with this name.
@@ -192,7 +332,11 @@ final class StreamCalls {
                                             .build(),
                                     response))
                     .exceptionallyCompose(change::failure)
-                    .thenApply(Messages::info);
+                    .thenApply(changed -> {
+                        ProxyNamespace.requireApplied(
+                                request.getAfter(), changed.getConfig(), "stream " + name + " was configured");
+                        return Messages.info(changed);
+                    });
         });
     }
 
@@ -202,7 +346,8 @@ final class StreamCalls {
      * records.
      */
     CompletableFuture<StreamInfo> truncate(StartPosition before) {
-        return truncateAtFixedPosition(before)
+        return requireSupport(before)
+                .thenCompose(supported -> truncateAtFixedPosition(before))
                 .exceptionallyCompose(
                         failure -> Futures.cause(failure) instanceof StreamException.ConditionFailed resolved
                                 ? truncateAtFixedPosition(StartPosition.offset(resolved.actual()))

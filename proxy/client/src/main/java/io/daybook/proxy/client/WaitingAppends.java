@@ -10,6 +10,7 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.record.EncodedRecords;
 import java.util.ArrayDeque;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queue of one writer's unsent appends. It combines the appends into requests. Unless the application names a
  * producer, the requests use an <em>anonymous producer</em>, which has a random id, and get consecutive sequence
- * numbers.
+ * numbers. Appends share a request if they have the same fence, and consecutive expected offsets and sequence numbers.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -31,6 +32,7 @@ final class WaitingAppends {
     static final long NO_SEQUENCE = -1;
 
     private static final int BATCH_RECORDS_MAX = 10_000;
+    private static final int SMALL_BATCH_BYTES = 32 << 10;
 
     /**
      * The client encodes the records of a request only if they have at least this size. Smaller requests are cheap for
@@ -41,14 +43,26 @@ final class WaitingAppends {
     private static final Entropy ENTROPY = new SecureEntropy();
 
     private final Codec codec;
-    private final long batchBytesMax;
+    private final ProxiedRequest identity;
+    private long batchBytesMax;
     private final ArrayDeque<Append> appends = new ArrayDeque<>();
     private long bytes;
     private long producer = ENTROPY.nextLong();
     private long nextSequence;
     private boolean encodes = true;
+    private boolean combinesSequences = true;
 
-    WaitingAppends(StreamConfig stream, DataSize targetBatchSize) {
+    // The number of records in the last append of a named producer, and whether such appends have had different
+    // numbers.
+    private int lastNamedRecords;
+    private boolean sizesVary;
+
+    // The number after the last stored append of a named producer, and whether that append was a duplicate.
+    private @Nullable ProducerSequence nextUnstored;
+    private boolean repeating;
+
+    WaitingAppends(StreamConfig stream, DataSize targetBatchSize, ProxiedRequest identity) {
+        this.identity = identity;
         this.codec = stream.codec();
         // Leaves room for the framing of the records.
         this.batchBytesMax =
@@ -78,9 +92,23 @@ final class WaitingAppends {
      * @param sequence the sequence number of the anonymous producer, or {@link #NO_SEQUENCE}
      * @param createdNanos when the request was first sent
      */
-    record Batch(List<Append> parts, int records, long sequence, AppendRequest message, long createdNanos) {}
+    record Batch(List<Append> parts, int records, long sequence, AppendRequest message, long createdNanos) {
+        boolean isEncoded() {
+            return message.hasEncoded() || message.getGroup().hasEncoded();
+        }
+
+        /** Returns whether the request combines several sequence numbers of the application. */
+        boolean combinesSequences() {
+            return sequence == NO_SEQUENCE && parts.size() > 1;
+        }
+    }
 
     void add(Append append) {
+        if (append.options().producer() != null) {
+            sizesVary |= lastNamedRecords != 0
+                    && lastNamedRecords != append.records().size();
+            lastNamedRecords = append.records().size();
+        }
         appends.add(append);
         bytes += append.bytes();
     }
@@ -94,44 +122,124 @@ final class WaitingAppends {
         return bytes >= batchBytesMax;
     }
 
+    /**
+     * Returns whether a request must wait for the response to the previous one. A stream keeps the offsets of a producer's
+     * last eight runs of equally sized appends. They suffice to resend one request with appends of different sizes, but no more.
+     */
+    boolean sendsOneAtATime() {
+        return sizesVary
+                && combinesSequences
+                && nextUnstored != null
+                && isNumberedFrom(appends.element(), nextUnstored);
+    }
+
+    private static boolean isNumberedFrom(Append append, ProducerSequence first) {
+        ProducerSequence number = append.options().producer();
+        return number != null
+                && number.producer() == first.producer()
+                && number.epoch() == first.epoch()
+                && number.sequence() >= first.sequence();
+    }
+
+    /** Notes the response to a request. */
+    void onStored(Batch batch, boolean duplicate) {
+        ProducerSequence last =
+                batch.parts().get(batch.parts().size() - 1).options().producer();
+        if (last != null) {
+            nextUnstored = last.next();
+            repeating = duplicate && !batch.message().getGroup().getWhole();
+        }
+    }
+
     /** Returns whether the next request will have the producer of {@code previous}, and the next sequence number. */
     boolean nextIsNumberedAfter(Batch previous) {
-        ProducerSequence last = previous.parts().get(0).options().producer();
-        return Objects.equals(appends.element().options().producer(), last == null ? null : last.next());
+        return isNumberedAfter(
+                appends.element(), previous.parts().get(previous.parts().size() - 1));
+    }
+
+    private static boolean isNumberedAfter(Append next, Append previous) {
+        ProducerSequence last = previous.options().producer();
+        return Objects.equals(next.options().producer(), last == null ? null : last.next());
     }
 
     /**
-     * Builds the next request from the oldest append and the following appends that fit, and removes them from the
+     * Builds the next request from the oldest append and the following appends that can share it, and removes them from the
      * queue.
      */
     Batch nextBatch(long nowNanos) {
+        boolean mixesSizes = sendsOneAtATime();
+        Append last = appends.remove();
         List<Append> parts = new ArrayList<>();
-        List<LogRecord> records = new ArrayList<>();
-        long size = 0;
-        while (!appends.isEmpty()) {
-            Append next = appends.element();
-            boolean fits = size + next.bytes() <= batchBytesMax && records.size() <= BATCH_RECORDS_MAX;
-            if (!parts.isEmpty() && (next.alone() || !fits)) {
+        parts.add(last);
+        long size = last.bytes();
+        int records = last.records().size();
+        boolean named = last.options().producer() != null;
+        for (Append next = appends.peek(); next != null && continues(next, last); next = appends.peek()) {
+            records += next.records().size();
+            boolean needsMoreFrames =
+                    named && records > parts.size() + 1 && parts.size() >= Messages.COMBINED_APPENDS_MAX;
+            boolean startsRun = named
+                    && !mixesSizes
+                    && next.records().size() != last.records().size();
+            if (size + next.bytes() > batchBytesMax || records > BATCH_RECORDS_MAX || needsMoreFrames || startsRun) {
                 break;
             }
-            appends.remove();
-            parts.add(next);
-            size += next.bytes();
-            records.addAll(next.records());
-            if (next.alone()) {
-                break;
-            }
+            last = appends.remove();
+            parts.add(last);
+            size += last.bytes();
         }
         bytes -= size;
-        AppendOptions options = parts.get(0).options();
-        long sequence = options.producer() != null ? NO_SEQUENCE : nextSequence++;
+        return batchOf(parts, named ? NO_SEQUENCE : nextSequence++, nowNanos);
+    }
+
+    /** Returns whether the conditions of {@code next} hold if {@code previous} is stored directly before it. */
+    private boolean continues(Append next, Append previous) {
+        AppendOptions before = previous.options();
+        long expected = before.expectedOffset() == AppendOptions.ANY_OFFSET
+                ? AppendOptions.ANY_OFFSET
+                : before.expectedOffset() + previous.records().size();
+        return !next.alone()
+                && !previous.alone()
+                && next.options().fence() == before.fence()
+                && next.options().expectedOffset() == expected
+                && (before.producer() == null || combinesSequences)
+                && isNumberedAfter(next, previous);
+    }
+
+    private Batch batchOf(List<Append> parts, long sequence, long createdNanos) {
+        List<LogRecord> records = new ArrayList<>();
+        long size = 0;
+        for (Append part : parts) {
+            records.addAll(part.records());
+            size += part.bytes();
+        }
+        AppendOptions options = parts.get(0).options().withProxied(identity);
+        if (sequence != NO_SEQUENCE) {
+            options = options.withProducer(new ProducerSequence(producer, 0, sequence));
+        } else if (parts.size() > 1) {
+            boolean whole = !repeating && nextUnstored != null && isNumberedFrom(parts.get(0), nextUnstored);
+            options = options.withProxied(identity.combining(
+                    parts.stream().map(part -> part.records().size()).toList(), whole));
+        }
         AppendRequest message = Messages.append(
-                        encodes && size >= ENCODED_BYTES_MIN ? encode(records) : records,
-                        sequence == NO_SEQUENCE
-                                ? options
-                                : options.withProducer(new ProducerSequence(producer, 0, sequence)))
+                        encodes && size >= ENCODED_BYTES_MIN ? encode(records) : records, options)
                 .build();
-        return new Batch(parts, records.size(), sequence, message, nowNanos);
+        return new Batch(parts, records.size(), sequence, message, createdNanos);
+    }
+
+    /** Returns a request with the parts {@code from} to {@code to} - 1 of one for which the application has named a producer. */
+    Batch slice(Batch batch, int from, int to) {
+        return batchOf(batch.parts().subList(from, to), NO_SEQUENCE, batch.createdNanos());
+    }
+
+    /** Sends the appends of a named producer separately from now on. Used when the proxy is too old to accept them together. */
+    void stopCombiningSequences() {
+        combinesSequences = false;
+    }
+
+    /** Limits later requests to a size that every stream accepts, because the stream's limit may have been lowered. */
+    void useSmallBatches() {
+        batchBytesMax = Math.min(batchBytesMax, SMALL_BATCH_BYTES);
     }
 
     /**
@@ -150,9 +258,7 @@ final class WaitingAppends {
      */
     Batch withoutEncoding(Batch batch) {
         encodes = false;
-        AppendRequest.Builder plain = batch.message().toBuilder().clearEncoded();
-        batch.parts().forEach(part -> part.records().forEach(record -> plain.addRecords(Messages.of(record))));
-        return new Batch(batch.parts(), batch.records(), batch.sequence(), plain.build(), batch.createdNanos());
+        return batchOf(batch.parts(), batch.sequence(), batch.createdNanos());
     }
 
     /** Puts {@code unsent} back at the front of the queue. */

@@ -16,6 +16,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.memory.ClientMemory;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Queue;
@@ -52,9 +53,14 @@ class ProxyReaderTest {
 
     private StreamReader open() {
         StreamCalls stream = new StreamCalls(proxy.pool(), new StreamId(7), "s");
-        return proxy.call(
-                () -> new ProxyReader(proxy.pool(), stream, StartPosition.head(), ReaderOptions.DEFAULT, closed -> {})
-                        .open());
+        return proxy.call(() -> new ProxyReader(
+                        proxy.pool(),
+                        stream,
+                        StartPosition.head(),
+                        ReaderOptions.DEFAULT,
+                        ClientMemory.ofHeap().newReader(),
+                        closed -> {})
+                .open());
     }
 
     private void scriptFailureAfterOpen(StreamException failure) {

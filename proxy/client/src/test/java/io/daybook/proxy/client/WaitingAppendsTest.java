@@ -7,6 +7,7 @@ import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.proxy.client.WaitingAppends.Batch;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,7 @@ class WaitingAppendsTest {
                 usual.segmentAgeMax(),
                 DataSize.kibibytes(1),
                 DataSize.kibibytes(65));
-        WaitingAppends appends = new WaitingAppends(small, DataSize.kibibytes(128));
+        WaitingAppends appends = new WaitingAppends(small, DataSize.kibibytes(128), ProxiedRequest.NONE);
         for (int i = 0; i < 1_000; i++) {
             LogRecord record = LogRecord.of(new byte[1_000]);
             appends.add(new Append(List.of(record), AppendOptions.DEFAULT, 1_016, false, new CompletableFuture<>()));

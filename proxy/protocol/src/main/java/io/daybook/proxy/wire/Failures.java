@@ -87,8 +87,11 @@ public final class Failures {
         Failure.Builder detail = Failure.newBuilder()
                 .setCode(known.code().name())
                 .setNotApplied(known.outcome() == Outcome.NOT_APPLIED)
+                .setWriterReplaced(known instanceof StreamException.FenceRejected rejected && rejected.writerReplaced())
                 .setOwner(owner(known));
-        if (status(known.code()).getCode() == Status.Code.UNAVAILABLE || known instanceof StreamException.Throttled) {
+        boolean retriable =
+                status(known.code()).getCode() == Status.Code.UNAVAILABLE || known instanceof StreamException.Throttled;
+        if (retriable && !Redirects.isFinal(known)) {
             detail.setRetryAfterMs(RETRY_AFTER_MILLIS);
         }
         long actual = actual(known);
@@ -211,7 +214,8 @@ public final class Failures {
             case ALREADY_EXISTS -> new StreamException.AlreadyExists(description);
             case DELETED -> new StreamException.Deleted(outcome, description);
             case SEALED -> new StreamException.SealedStream(outcome, description);
-            case CLOSED, UNAVAILABLE, INTERRUPTED -> new StreamException.Unavailable(outcome, description, cause);
+            case CLOSED, UNAVAILABLE, INTERRUPTED ->
+                new StreamException.Unavailable(outcome, description, cause, detail.getRetryAfterMs() == 0);
             case INVALID -> new StreamException.Invalid(description);
             case TOO_LARGE -> new StreamException.TooLarge(description);
             case THROTTLED -> new StreamException.Throttled(description);
@@ -224,7 +228,7 @@ public final class Failures {
             case DATA_LOSS -> new StreamException.DataLost(description);
             case READ_STALLED -> new StreamException.ReadStalled(description, cause);
             case UNSUPPORTED -> new StreamException.Unsupported(description, cause);
-            case FENCE_REJECTED -> new StreamException.FenceRejected(actual, description);
+            case FENCE_REJECTED -> new StreamException.FenceRejected(actual, description, detail.getWriterReplaced());
             case PRODUCER_FENCED -> new StreamException.ProducerFenced(description);
             case UNKNOWN_PRODUCER -> new StreamException.UnknownProducer(description);
             case SEQUENCE_GAP -> new StreamException.SequenceGap(actual, description);

@@ -5,14 +5,17 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
+import io.daybook.proxy.proto.AppendGroup;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.Attempt;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.Encoded;
 import io.daybook.proxy.proto.Header;
 import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.Producer;
+import io.daybook.proxy.proto.Properties;
 import io.daybook.proxy.proto.Proxy;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
@@ -21,6 +24,7 @@ import io.daybook.proxy.proto.ResolveResponse;
 import io.daybook.proxy.proto.Segment;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamTopic;
+import io.daybook.proxy.proto.TxidsResponse;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -29,6 +33,7 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.RecordHeader;
@@ -41,6 +46,8 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.WriterCommand;
 import io.daybook.stream.record.EncodedBody;
 import io.daybook.stream.record.EncodedRecords;
 import java.time.Duration;
@@ -48,11 +55,16 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
+    /** How many appends of a producer one request can combine, unless each has one record. Each needs a frame in its batch. */
+    public static final int COMBINED_APPENDS_MAX = 1_024;
+
     // The maximum size of encoded records after decompression. This is the same as the size limit of a whole request.
     private static final int ENCODED_BYTES_MAX = 8 << 20;
 
@@ -141,14 +153,47 @@ public final class Messages {
      * @throws StreamException.Invalid if the request has pre-encoded records that a reader could not decode
      */
     public static List<LogRecord> records(AppendRequest request) {
-        if (request.hasEncoded() && request.getRecordsCount() > 0) {
+        if (!request.hasGroup()) {
+            return records(request.getRecordsList(), request.hasEncoded() ? request.getEncoded() : null);
+        }
+        if (request.hasEncoded() || request.getRecordsCount() > 0) {
+            throw new StreamException.Invalid("a request with a group must have its records in that group");
+        }
+        AppendGroup group = request.getGroup();
+        List<LogRecord> records = records(group.getRecordsList(), group.hasEncoded() ? group.getEncoded() : null);
+        if (group.getAppendSizesCount() > 0) {
+            checkAppendSizes(request, records.size());
+        }
+        return records;
+    }
+
+    private static void checkAppendSizes(AppendRequest request, int records) {
+        List<Integer> sizes = request.getGroup().getAppendSizesList();
+        long total = 0;
+        for (int size : sizes) {
+            total += size > 0 ? size : records + 1L;
+        }
+        if (!request.hasProducer() || total != records || request.getProducer().getSequence() + sizes.size() < 0) {
+            throw new StreamException.Invalid(
+                    "append_sizes needs a producer, and positive sizes that add up to the %d records"
+                            .formatted(records));
+        }
+        if (sizes.size() > COMBINED_APPENDS_MAX && sizes.size() != records) {
+            throw new StreamException.Invalid(
+                    "a request combines %d appends, but at most %d are allowed; send several requests"
+                            .formatted(sizes.size(), COMBINED_APPENDS_MAX));
+        }
+    }
+
+    private static List<LogRecord> records(List<Record> messages, @Nullable Encoded encoded) {
+        if (encoded != null && !messages.isEmpty()) {
             throw new StreamException.Invalid("a request has either records or encoded ones; send two requests");
         }
-        if (request.hasEncoded()) {
-            return encoded(request.getEncoded());
+        if (encoded != null) {
+            return encoded(encoded);
         }
-        List<LogRecord> records = new ArrayList<>(request.getRecordsCount());
-        for (Record message : request.getRecordsList()) {
+        List<LogRecord> records = new ArrayList<>(messages.size());
+        for (Record message : messages) {
             LogRecord record = content(message);
             records.add(message.hasTxid() ? record.withTxid(unsigned("txid", message.getTxid())) : record);
         }
@@ -264,7 +309,67 @@ public final class Messages {
             options = options.withProducer(
                     buildOrReject(() -> new ProducerSequence(numericId, producer.getEpoch(), producer.getSequence())));
         }
-        return options;
+        ProxiedRequest writer = writer(
+                request.hasWriterEpoch(),
+                request.getWriterEpoch(),
+                request.getGroup().getLeaderEpoch());
+        return options.withProxied(writer.combining(
+                request.getGroup().getAppendSizesList(), request.getGroup().getWhole()));
+    }
+
+    private static ProxiedRequest writer(boolean hasEpoch, long epoch, long leaderEpoch) {
+        if (hasEpoch && leaderEpoch != 0) {
+            throw new StreamException.Invalid("set either writer_epoch or leader_epoch, not both");
+        }
+        if (leaderEpoch != 0) {
+            return ProxiedRequest.of(unsigned("leader_epoch", leaderEpoch), true);
+        }
+        return hasEpoch ? ProxiedRequest.of(unsigned("writer_epoch", epoch), false) : ProxiedRequest.NONE;
+    }
+
+    /** Returns a builder for a command. The caller must still set the stream. */
+    public static CommandRequest.Builder of(WriterCommand command) {
+        CommandRequest.Builder request = CommandRequest.newBuilder()
+                .setKind(CommandRequest.Kind.valueOf(command.kind().name()))
+                .setOffset(command.offset());
+        AppendOptions guard = command.guard();
+        if (guard.fence() != AppendOptions.NO_FENCE) {
+            request.setFence(guard.fence());
+        }
+        if (guard.proxied().leader()) {
+            request.setLeaderEpoch(guard.proxied().writerEpoch());
+        } else if (guard.proxied().writerEpoch() != ProxiedRequest.NO_WRITER) {
+            request.setWriterEpoch(guard.proxied().writerEpoch());
+        }
+        return request;
+    }
+
+    public static WriterCommand command(CommandRequest request) {
+        if (request.getKind() == CommandRequest.Kind.UNRECOGNIZED) {
+            throw new StreamException.Invalid(
+                    "kind must be BARRIER, TRUNCATE, SEAL or RESIGN, not " + request.getKindValue());
+        }
+        if (request.getKind() != CommandRequest.Kind.TRUNCATE && request.getOffset() != 0) {
+            throw new StreamException.Invalid("offset applies only to the kind TRUNCATE");
+        }
+        AppendOptions guard = AppendOptions.DEFAULT
+                .withFence(request.hasFence() ? unsigned("fence", request.getFence()) : AppendOptions.NO_FENCE)
+                .withProxied(writer(request.hasWriterEpoch(), request.getWriterEpoch(), request.getLeaderEpoch()));
+        return new WriterCommand(
+                WriterCommand.Kind.valueOf(request.getKind().name()), unsigned("offset", request.getOffset()), guard);
+    }
+
+    public static TxidsResponse of(TxidRange txids) {
+        TxidsResponse.Builder response = TxidsResponse.newBuilder();
+        txids.first().ifPresent(response::setFirst);
+        txids.last().ifPresent(response::setLast);
+        return response.build();
+    }
+
+    public static TxidRange txids(TxidsResponse response) {
+        return new TxidRange(
+                response.hasFirst() ? OptionalLong.of(response.getFirst()) : OptionalLong.empty(),
+                response.hasLast() ? OptionalLong.of(response.getLast()) : OptionalLong.empty());
     }
 
     /**
@@ -288,6 +393,18 @@ public final class Messages {
         } else {
             records.forEach(record -> request.addRecords(of(record)));
         }
+        ProxiedRequest proxied = options.proxied();
+        if (proxied.leader() || proxied.isCombined()) {
+            AppendGroup.Builder group = request.getGroupBuilder()
+                    .setLeaderEpoch(proxied.leader() ? proxied.writerEpoch() : 0)
+                    .addAllAppendSizes(proxied.appendSizes())
+                    .setWhole(proxied.whole())
+                    .addAllRecords(request.getRecordsList());
+            if (request.hasEncoded()) {
+                group.setEncoded(request.getEncoded());
+            }
+            request.clearRecords().clearEncoded();
+        }
         return request;
     }
 
@@ -303,6 +420,9 @@ public final class Messages {
         ProducerSequence producer = options.producer();
         if (producer != null) {
             request.setProducer(of(producer));
+        }
+        if (!options.proxied().leader() && options.proxied().writerEpoch() != ProxiedRequest.NO_WRITER) {
+            request.setWriterEpoch(options.proxied().writerEpoch());
         }
         return request;
     }
@@ -336,9 +456,11 @@ public final class Messages {
     // ---- positions
 
     public static StartPosition start(Position position) {
+
         return switch (position.getAtCase()) {
             case OFFSET -> StartPosition.offset(unsigned("offset", position.getOffset()));
             case LAST -> StartPosition.last(unsigned("last", position.getLast()));
+            case EXACT_TXID -> StartPosition.exactTxid(unsigned("exact_txid", position.getExactTxid()));
             case TIME -> StartPosition.time(Instant.ofEpochMilli(unsigned("time", position.getTime())));
             case EVENT_TIME -> StartPosition.eventTime(unsigned("event_time", position.getEventTime()));
             case TXID -> StartPosition.txid(unsigned("txid", position.getTxid()));
@@ -395,6 +517,7 @@ public final class Messages {
             case TIME -> position.setTime(start.value()).build();
             case EVENT_TIME -> position.setEventTime(start.value()).build();
             case TXID -> position.setTxid(start.value()).build();
+            case EXACT_TXID -> position.setExactTxid(start.value()).build();
             case CURSOR -> position.setCursor(String.valueOf(start.cursor())).build();
         };
     }
@@ -480,6 +603,7 @@ public final class Messages {
                 .setRetentionWaitsSizeMax(retention.unreadSizeMax().bytes())
                 .setFenceRequired(config.fenceRequired())
                 .setEventTimes(config.eventTimes())
+                .setProperties(Properties.newBuilder().putAllValues(config.properties()))
                 .build();
     }
 
@@ -506,7 +630,8 @@ public final class Messages {
                             config.getRetentionWaits(),
                             DataSize.bytes(config.getRetentionWaitsSizeMax())),
                     config.getFenceRequired(),
-                    config.getEventTimes());
+                    config.getEventTimes(),
+                    config.getProperties().getValuesMap());
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

@@ -48,4 +48,9 @@ public final class Redirects {
             default -> false;
         };
     }
+
+    /** Returns whether {@code failure} is an Unavailable that neither a retry nor another proxy would avoid. */
+    public static boolean isFinal(Throwable failure) {
+        return failure instanceof StreamException.Unavailable unavailable && unavailable.isFinal();
+    }
 }

@@ -113,6 +113,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                 client,
                 (service, caller) -> {
                     caller.authorize(Action.TRUNCATE, stream.name());
+                    if (request.hasFence()) {
+                        return service.writes()
+                                .truncate(
+                                        caller,
+                                        stream,
+                                        Requests.truncationPoint(request),
+                                        request.getFixedPositionOnly(),
+                                        clientTime,
+                                        Requests.fence(request.getFence()));
+                    }
                     return service.streams()
                             .truncate(
                                     caller,
@@ -139,7 +149,9 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         CallResults.unary(
                 client,
-                (service, caller) -> service.writes().seal(caller.forwarded(request.getHops(), ""), stream),
+                (service, caller) -> request.hasFence()
+                        ? service.writes().seal(caller, stream, Requests.fence(request.getFence()))
+                        : service.writes().seal(caller.forwarded(request.getHops(), ""), stream),
                 Messages::of);
     }
 

@@ -1,5 +1,6 @@
 package io.daybook.proxy.grpc;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.service.ServiceLimits;
@@ -12,6 +13,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * writes. Runs on the event loop of the call.
  */
 final class CursorSession implements StreamObserver<CursorRequest> {
+    private static final long RESUME_GRACE_SECONDS = 5;
+
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ResponseQueue<CursorResponse> responses;
 
@@ -30,6 +34,9 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     private @Nullable CursorRequest firstRequest;
     private @Nullable StreamCursor cursor;
     private boolean refused;
+
+    /** Whether a commit beyond the tail has ended the call. The cursor is then kept for a while, so that its holder can resume. */
+    private volatile boolean beyondTail;
 
     CursorSession(StreamObserver<CursorResponse> client) {
         this.responses =
@@ -73,7 +80,13 @@ final class CursorSession implements StreamObserver<CursorRequest> {
                 .setOffset(held.offset())
                 .setLeaseEpoch(held.leaseEpoch())
                 .build();
-        call.onEnd(held::close);
+        call.onEnd(() -> {
+            if (beyondTail) {
+                call.loop().schedule(held::close, RESUME_GRACE_SECONDS, TimeUnit.SECONDS);
+            } else {
+                held.close();
+            }
+        });
         if (!call.hasEnded()) {
             cursor = held;
             waitingForCursor.forEach(step -> step.accept(held));
@@ -104,6 +117,11 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         long offset = Messages.unsigned("offset", request.getOffset());
         boolean rewind = request.getBack();
         return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
+                .whenComplete((stored, failure) -> {
+                    if (failure != null && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail) {
+                        beyondTail = true;
+                    }
+                })
                 .thenApply(
                         stored -> CursorResponse.newBuilder().setOffset(offset).build());
     }

@@ -3,6 +3,7 @@ package io.daybook.proxy.grpc;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.LastSequenceRequest;
 import io.daybook.proxy.proto.LastSequenceResponse;
@@ -10,8 +11,12 @@ import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.ResolveRequest;
 import io.daybook.proxy.proto.ResolveResponse;
+import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TailRequest;
 import io.daybook.proxy.proto.TailResponse;
+import io.daybook.proxy.proto.TakeOverRequest;
+import io.daybook.proxy.proto.TakeOverResponse;
+import io.daybook.proxy.proto.TxidsResponse;
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
@@ -118,5 +123,37 @@ final class DataService extends DataGrpc.DataImplBase {
                 last -> LastSequenceResponse.newBuilder()
                         .setSequence(last.orElse(-1))
                         .build());
+    }
+
+    @Override
+    public void takeOver(TakeOverRequest request, StreamObserver<TakeOverResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) ->
+                        service.writes().takeOver(caller, stream, Messages.unsigned("epoch", request.getEpoch())),
+                takeover -> TakeOverResponse.newBuilder()
+                        .setEpoch(takeover.epoch())
+                        .setTail(takeover.tail())
+                        .build());
+    }
+
+    @Override
+    public void command(CommandRequest request, StreamObserver<TailResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.writes()
+                        .execute(caller.forwarded(request.getHops(), ""), stream, Messages.command(request)),
+                tail -> TailResponse.newBuilder()
+                        .setTail(tail)
+                        .setSealed(request.getKind() == CommandRequest.Kind.SEAL)
+                        .build());
+    }
+
+    @Override
+    public void txids(StreamRequest request, StreamObserver<TxidsResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(client, (service, caller) -> service.streams().txids(caller, stream), Messages::of);
     }
 }

@@ -15,6 +15,7 @@ import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamSettings;
 import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StartPosition;
@@ -46,6 +47,9 @@ final class Requests {
     }
 
     static PageQuery page(ReadRequest request) {
+        if (request.getMaxBytes() != 0) {
+            throw new StreamException.Invalid("max_bytes applies only to ReadSession; use limit");
+        }
         Duration wait = Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs()));
         return new PageQuery(
                 Messages.start(request.getFrom()),
@@ -66,7 +70,13 @@ final class Requests {
                 Messages.options(request),
                 limit(request.getLimit(), ServiceLimits.RECORDS_MAX),
                 until(request),
-                request.getToTail());
+                request.getToTail(),
+                limit(request.getMaxBytes(), ServiceLimits.LIVE_PAGE_BYTES_MAX));
+    }
+
+    /** Returns the guard of a request that may have a fence. */
+    static AppendOptions fence(long fence) {
+        return AppendOptions.DEFAULT.withFence(Messages.unsigned("fence", fence));
     }
 
     static OptionalLong until(ReadRequest request) {
@@ -153,6 +163,9 @@ final class Requests {
         // The complete configuration of an older client lacks this field, which must not count as a change to false.
         if (config.hasEventTimes()) {
             settings.eventTimes(config.getEventTimes());
+        }
+        if (config.hasProperties()) {
+            settings.properties(config.getProperties().getValuesMap());
         }
         addZeroableSettings(config, complete, settings);
         return settings;

@@ -155,6 +155,7 @@ public final class HttpApi implements HttpService {
             case DELETE_STREAM -> streams.delete(exchange);
             case TRUNCATE_STREAM -> streams.truncate(exchange, body);
             case SEAL_STREAM -> streams.seal(exchange);
+            case READ_TXIDS -> streams.txids(exchange);
             case RENAME_STREAM -> streams.rename(exchange, body);
             case APPEND_RECORDS -> records.append(exchange, body);
             case READ_RECORDS -> records.read(exchange);

@@ -59,12 +59,13 @@ public enum Route {
             "/v1/streams/{stream}:truncate",
             "truncate",
             Action.TRUNCATE,
-            List.of(ID),
+            List.of(ID, FENCE),
             List.of(JSON),
             List.of(JSON)),
-    SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID), List.of(), List.of(JSON)),
+    SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID, FENCE), List.of(), List.of(JSON)),
     RENAME_STREAM(
             "POST", "/v1/streams/{stream}:rename", "rename", Action.RENAME, List.of(ID), List.of(JSON), List.of(JSON)),
+    READ_TXIDS("GET", "/v1/streams/{stream}:txids", "txids", Action.DESCRIBE, List.of(ID), List.of(), List.of(JSON)),
     APPEND_RECORDS(
             "POST",
             "/v1/streams/{stream}/records",
@@ -205,6 +206,6 @@ public enum Route {
      * misspelt {@code id} were ignored, such a request would run without checking the stream id.
      */
     boolean rejectsUnknownParameters() {
-        return method.equals("DELETE") || method.equals("PATCH") || template.contains(":");
+        return method.equals("DELETE") || method.equals("PATCH") || (template.contains(":") && !isSafe());
     }
 }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 
 /** The JSON form of a stream's settings. Sizes and durations are written as on the command line. */
 final class SettingsJson {
@@ -33,7 +34,8 @@ final class SettingsJson {
             "retentionUnread",
             "retentionUnreadSize",
             "fenceRequired",
-            "eventTimes");
+            "eventTimes",
+            "properties");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
 
@@ -57,6 +59,13 @@ final class SettingsJson {
         out.writeStringField("retentionUnreadSize", retention.unreadSizeMax().toString());
         out.writeBooleanField("fenceRequired", config.fenceRequired());
         out.writeBooleanField("eventTimes", config.eventTimes());
+        if (!config.properties().isEmpty()) {
+            out.writeObjectFieldStart("properties");
+            for (Map.Entry<String, String> property : config.properties().entrySet()) {
+                out.writeStringField(property.getKey(), property.getValue());
+            }
+            out.writeEndObject();
+        }
         out.writeEndObject();
     }
 
@@ -71,7 +80,8 @@ final class SettingsJson {
         ExactInteger initialOffset = new ExactInteger("initialOffset");
         for (String field = in.nextField(); field != null; field = in.nextField()) {
             try {
-                // As in JSON Merge Patch, null removes a retention limit. The other settings cannot be removed.
+                // As in JSON Merge Patch, null removes a retention limit or a property. The other settings cannot be
+                // removed.
                 switch (field) {
                     case "replication" -> {
                         Replication replication = Replication.parse(in.string(field));
@@ -94,6 +104,7 @@ final class SettingsJson {
                         settings.retentionWaitsSizeMax(in.isNull() ? NO_LIMIT : size(in, field));
                     case "fenceRequired" -> settings.fenceRequired(in.bool(field));
                     case "eventTimes" -> settings.eventTimes(in.bool(field));
+                    case "properties" -> readProperties(in, settings);
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }
             } catch (IllegalArgumentException invalid) {
@@ -101,6 +112,17 @@ final class SettingsJson {
             }
         }
         return initialOffset.isPresent() ? settings.initialOffset(initialOffset.value()) : settings;
+    }
+
+    private static void readProperties(JsonInput in, StreamSettings settings) throws IOException {
+        if (in.isNull()) {
+            settings.properties(Map.of());
+            return;
+        }
+        in.requireObject("properties");
+        for (String key = in.nextField(); key != null; key = in.nextField()) {
+            settings.property(key, in.isNull() ? null : in.string("property " + key));
+        }
     }
 
     private static <E extends Enum<E>> E constant(JsonInput in, String field, E[] constants) throws IOException {

@@ -10,6 +10,7 @@ import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.service.StreamSettings;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
@@ -85,9 +86,26 @@ final class StreamHandlers {
 
     CompletableFuture<HttpResponse> truncate(Exchange exchange, byte[] body) {
         StartPosition before = StartPosition.offset(JsonInput.parse(body, StreamHandlers::readBefore));
-        return service.streams()
-                .truncate(exchange.caller(), exchange.stream(), before, true, OptionalLong.empty())
-                .thenApply(StreamHandlers::describeResponse);
+        CompletableFuture<StreamInfo> truncated = exchange.query().has(Parameter.FENCE)
+                ? service.writes()
+                        .truncate(
+                                exchange.caller(),
+                                exchange.stream(),
+                                before,
+                                true,
+                                OptionalLong.empty(),
+                                guard(exchange))
+                : service.streams().truncate(exchange.caller(), exchange.stream(), before, true, OptionalLong.empty());
+        return truncated.thenApply(StreamHandlers::describeResponse);
+    }
+
+    private static AppendOptions guard(Exchange exchange) {
+        return AppendOptions.DEFAULT.withFence(exchange.query().integer(Parameter.FENCE, AppendOptions.NO_FENCE));
+    }
+
+    CompletableFuture<HttpResponse> txids(Exchange exchange) {
+        return exchange.cancellable(service.streams().txids(exchange.caller(), exchange.stream()))
+                .thenApply(txids -> JsonResponses.ok(out -> StreamJson.write(out, txids)));
     }
 
     private static long readBefore(JsonInput in) throws IOException {
@@ -104,7 +122,10 @@ final class StreamHandlers {
     }
 
     CompletableFuture<HttpResponse> seal(Exchange exchange) {
-        return service.writes().seal(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::describeResponse);
+        CompletableFuture<StreamInfo> sealed = exchange.query().has(Parameter.FENCE)
+                ? service.writes().seal(exchange.caller(), exchange.stream(), guard(exchange))
+                : service.writes().seal(exchange.caller(), exchange.stream());
+        return sealed.thenApply(StreamHandlers::describeResponse);
     }
 
     /**

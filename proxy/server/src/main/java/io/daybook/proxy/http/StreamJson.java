@@ -5,6 +5,7 @@ import io.daybook.proxy.service.CursorStatus;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
+import io.daybook.stream.TxidRange;
 import java.io.IOException;
 
 /** The JSON form of streams and cursors in responses. */
@@ -68,6 +69,17 @@ final class StreamJson {
         }
         out.writeBooleanField("kept", cursor.kept());
         out.writeNumberField("updated", cursor.updatedMillis());
+        out.writeEndObject();
+    }
+
+    static void write(JsonGenerator out, TxidRange txids) throws IOException {
+        out.writeStartObject();
+        if (txids.first().isPresent()) {
+            JsonBytes.writeLong(out, "first", txids.first().getAsLong());
+        }
+        if (txids.last().isPresent()) {
+            JsonBytes.writeLong(out, "last", txids.last().getAsLong());
+        }
         out.writeEndObject();
     }
 }

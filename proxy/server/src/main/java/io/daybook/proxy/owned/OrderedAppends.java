@@ -108,14 +108,18 @@ final class OrderedAppends implements Appends {
             ProducerSequence last = before.options.producer();
             ProducerSequence next = options.producer();
             if (last != null && next != null) {
-                ProducerSequence expected = last.next(before.records.size());
+                int combined = before.options.proxied().appendSizes().size();
+                ProducerSequence expected = combined == 0
+                        ? last.next(before.records.size())
+                        : new ProducerSequence(last.producer(), last.epoch(), last.sequence() + combined);
                 return next.nearest(expected.sequence()).equals(expected);
             }
             return last == null
                     && next == null
                     && isUnconditional()
                     && before.isUnconditional()
-                    && options.fence() == before.options.fence();
+                    && options.fence() == before.options.fence()
+                    && options.proxied().equals(before.options.proxied());
         }
     }
 
@@ -202,7 +206,7 @@ final class OrderedAppends implements Appends {
             return false;
         }
         String currentOwner = Redirects.redirectTarget(failure);
-        if (owner != null && failure instanceof StreamException.Unavailable) {
+        if (owner != null && failure instanceof StreamException.Unavailable && !Redirects.isFinal(failure)) {
             // This proxy cannot reach the owner either, so it waits for the stream to become free.
             stopForwarding();
             target = target.presumingDead();

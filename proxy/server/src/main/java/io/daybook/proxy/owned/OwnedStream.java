@@ -14,11 +14,12 @@ import org.jspecify.annotations.Nullable;
  * OPENING      -> OWNED         the writer is open
  * OPENING      -> RELEASED      the writer could not be opened
  * OWNED        -> HANDING_OVER  the stream is moved, or this proxy is draining
- * OWNED        -> RELEASED      the stream is idle, renamed or deleted, the writer has ended, or this proxy is stopping
+ * OWNED        -> RELEASED      the stream is idle, renamed, deleted or taken over, the writer has ended, or this
+ *                               proxy is stopping
  * HANDING_OVER -> RELEASED      another proxy has accepted the stream, or all have declined
  * </pre>
  *
- * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream. Requests wait in all states
+ * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream, also for a takeover. Requests wait in all states
  * except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
  *
  * <p>Thread safety: confined to the loop of its table.

@@ -13,6 +13,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterCommand;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -217,6 +218,17 @@ public final class OwnedStreams implements AutoCloseable {
     /** Calls {@link StreamWriter#fence} on the stream's writer. */
     public CompletableFuture<Long> fence(Target stream, long value) {
         return submit(stream, 0, true, writer -> writer.fence(value));
+    }
+
+    /** Calls {@link StreamWriter#execute} on the stream's writer. */
+    public CompletableFuture<Long> execute(Target stream, WriterCommand command) {
+        return submit(stream, 0, true, writer -> writer.execute(command));
+    }
+
+    /** Acquires a stream from any owner, and makes the caller its leader; see {@link WriterClaim#forClient}. */
+    public CompletableFuture<Takeover> takeOver(Target stream, long expectedEpoch) {
+        return identify(stream, 0)
+                .thenCompose(target -> shards.get(loops.indexOf(target.id())).takeOver(target, expectedEpoch));
     }
 
     /** Seals a stream, which permanently prevents further appends. */

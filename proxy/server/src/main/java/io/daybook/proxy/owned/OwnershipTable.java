@@ -13,6 +13,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,9 @@ final class OwnershipTable {
 
     /** How long to wait for an unreachable proxy. A killed process owns its streams until its session expires. */
     private static final Duration DEAD_OWNER_TIMEOUT = Duration.ofSeconds(30);
+
+    /** How long a stream must have had no request before it is released to a direct writer that asks for it. */
+    private static final Duration YIELD_IDLE_TIME = Duration.ofSeconds(1);
 
     private final Namespace namespace;
     private final String self;
@@ -110,6 +114,34 @@ final class OwnershipTable {
     }
 
     /**
+     * Adds an entry for a stream that has none, and acquires the stream for a client that becomes its leader. Any other
+     * owner is fenced. If that fails, the requests that have waited start again.
+     */
+    Promise<Takeover> takeOver(Target target, long expectedEpoch) {
+        OwnedStream stream = new OwnedStream(target.name(), target.id(), State.OPENING);
+        streams.put(stream.name, stream);
+        return closing.getOrDefault(stream.name, loop.completed(null))
+                .thenCompose(released -> find(stream))
+                .thenCompose(found -> loop.<StreamWriter>adopt(
+                        found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch))))
+                .thenApply(writer -> {
+                    Takeover takeover = new Takeover(writer.epoch(), writer.committedTail());
+                    onOpened(stream, writer);
+                    return takeover;
+                })
+                .whenComplete((takeover, failure) -> {
+                    if (failure != null) {
+                        onReleased(stream, null);
+                    }
+                });
+    }
+
+    private Promise<LogStream> find(OwnedStream stream) {
+        return loop.<LogStream>adopt(new StreamRequests(namespace).open(stream.name, stream.id))
+                .recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, stream.id));
+    }
+
+    /**
      * Offers the stream to the proxies that {@link Placement} prefers. Completes normally if this proxy should open the
      * stream, and fails with Owned if another process owns it.
      */
@@ -139,8 +171,7 @@ final class OwnershipTable {
 
     private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
-        Promise<StreamWriter> opened = loop.<LogStream>adopt(new StreamRequests(namespace).open(stream.name, stream.id))
-                .recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, stream.id))
+        Promise<StreamWriter> opened = find(stream)
                 .thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
         return opened.whenComplete((writer, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
@@ -158,7 +189,7 @@ final class OwnershipTable {
      * for any other owner to release the stream.
      */
     private Promise<StreamWriter> openWriter(LogStream stream, String deadProxy) {
-        return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT))
+        return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT, WriterClaim.SHARED))
                 .recoverWith(StreamException.Owned.class, other -> {
                     String owner = other.owner().address();
                     if (owner.isEmpty()
@@ -166,7 +197,7 @@ final class OwnershipTable {
                         return loop.failed(other);
                     }
                     Duration timeout = owner.equals(deadProxy) ? DEAD_OWNER_TIMEOUT : DIRECT_OWNER_TIMEOUT;
-                    return loop.adopt(stream.openWriter(WriterOptions.waiting(timeout)));
+                    return loop.adopt(stream.openWriter(WriterOptions.waiting(timeout), WriterClaim.SHARED));
                 });
     }
 
@@ -183,6 +214,7 @@ final class OwnershipTable {
         stream.writer = writer;
         stream.acquiredNanos = loop.clock().nanos();
         stream.lastUsedNanos = stream.acquiredNanos;
+        writer.onReleaseRequested(() -> loop.run(() -> releaseIfIdle(stream, YIELD_IDLE_TIME)));
         runWaiters(stream);
         loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> onWriterEnded(stream));
         if (closed) {
@@ -263,9 +295,13 @@ final class OwnershipTable {
         metrics.owned.set(streams.size());
         openBackoff.removeExpired();
         for (OwnedStream stream : owned()) {
-            long idleNanos = loop.clock().nanos() - stream.lastUsedNanos;
-            releaseIf(stream.requestsInFlight == 0 && idleNanos >= idleTimeout.toNanos(), stream);
+            releaseIfIdle(stream, idleTimeout);
         }
+    }
+
+    private void releaseIfIdle(OwnedStream stream, Duration idleTime) {
+        long idleNanos = loop.clock().nanos() - stream.lastUsedNanos;
+        releaseIf(stream.requestsInFlight == 0 && idleNanos >= idleTime.toNanos(), stream);
     }
 
     /**

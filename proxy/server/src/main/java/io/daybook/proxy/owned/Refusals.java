@@ -47,6 +47,10 @@ public final class Refusals {
         if (failure instanceof StreamException.OwnershipLost lost) {
             return new StreamException.OwnershipLost(Outcome.NOT_APPLIED, lost.owner(), message);
         }
+        if (failure instanceof StreamException.Unavailable) {
+            // The ownership is not confirmed, so the rejection may be wrong.
+            return new StreamException.Unavailable(Outcome.NOT_APPLIED, message, failure, Redirects.isFinal(failure));
+        }
         return failure instanceof StreamException.Closed
                 ? new StreamException.Closed(Outcome.NOT_APPLIED, message)
                 : null;

@@ -93,26 +93,41 @@ public final class StreamRequests {
      */
     public CompletableFuture<StreamInfo> truncate(
             String name, long id, StartPosition before, boolean fixedPositionOnly, OptionalLong clientMillis) {
-        return open(name, id).thenCompose(stream -> switch (before.kind()) {
-            case HEAD, OFFSET, TOKEN -> stream.truncate(before);
-            case TIME ->
-                stream.truncationOffset(before.value(), clientMillis)
-                        .thenCompose(offset -> fixedPositionOnly
-                                ? resolvedTo(offset, name)
-                                : stream.truncate(StartPosition.offset(offset)));
-            case TAIL, LAST, TXID, EVENT_TIME, CURSOR ->
-                !fixedPositionOnly
-                        ? stream.truncate(before)
-                        : stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
-                                .thenCompose(reader -> {
-                                    long offset = reader.offset();
-                                    reader.close();
-                                    return resolvedTo(offset, name);
-                                });
-        });
+        return open(name, id)
+                .thenCompose(
+                        stream -> (fixedPositionOnly && !isFixed(before)) || before.kind() == StartPosition.Kind.TIME
+                                ? truncationOffset(stream, before, fixedPositionOnly, clientMillis)
+                                        .thenCompose(offset -> stream.truncate(StartPosition.offset(offset)))
+                                : stream.truncate(before));
     }
 
-    private static CompletableFuture<StreamInfo> resolvedTo(long offset, String name) {
+    /** Resolves the position of a truncation. For the parameters, see {@link #truncate}. */
+    public static CompletableFuture<Long> truncationOffset(
+            LogStream stream, StartPosition before, boolean fixedPositionOnly, OptionalLong clientMillis) {
+        CompletableFuture<Long> offset = switch (before.kind()) {
+            case OFFSET -> CompletableFuture.completedFuture(before.value());
+            case TIME -> stream.truncationOffset(before.value(), clientMillis);
+            case HEAD, TOKEN, TAIL, LAST, TXID, EXACT_TXID, EVENT_TIME, CURSOR ->
+                stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+                        .thenApply(reader -> {
+                            try (reader) {
+                                return reader.offset();
+                            }
+                        });
+        };
+        return fixedPositionOnly && !isFixed(before)
+                ? offset.thenCompose(found -> resolvedTo(found, stream.name()))
+                : offset;
+    }
+
+    private static boolean isFixed(StartPosition position) {
+        return switch (position.kind()) {
+            case HEAD, OFFSET, TOKEN -> true;
+            case TIME, TAIL, LAST, TXID, EXACT_TXID, EVENT_TIME, CURSOR -> false;
+        };
+    }
+
+    private static CompletableFuture<Long> resolvedTo(long offset, String name) {
         return CompletableFuture.failedFuture(new StreamException.ConditionFailed(
                 offset,
                 "the position is offset %d of stream %s; send the request again with that offset"

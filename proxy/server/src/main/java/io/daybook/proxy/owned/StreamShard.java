@@ -7,6 +7,7 @@ import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.metadata.Leadership;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -53,11 +54,44 @@ final class StreamShard {
         return result;
     }
 
+    /** Makes the caller the leader of a stream, after the requests in flight. The target must have an id. */
+    Promise<Takeover> takeOver(Target target, long expectedEpoch) {
+        Promise<Takeover> result = loop.promise();
+        loop.run(() -> takeOver(target, expectedEpoch, result));
+        return result;
+    }
+
+    private void takeOver(Target target, long expectedEpoch, Promise<Takeover> result) {
+        OwnedStream existing = table.get(target.name());
+        if (table.closed) {
+            result.completeExceptionally(stopping());
+        } else if (existing != null
+                && existing.writer != null
+                && existing.writer.stream().value() == target.id()
+                && existing.writer.epoch() > expectedEpoch) {
+            // Releasing the stream would let other clients raise the epoch again before the retry.
+            long epoch = existing.writer.epoch();
+            result.completeExceptionally(Leadership.staleTakeover(target.name(), epoch, expectedEpoch));
+        } else if (existing == null || existing.writer != null) {
+            if (existing != null) {
+                table.release(existing);
+            }
+            result.follow(table.takeOver(target, expectedEpoch));
+        } else if (existing.waiters.size() == WAITING_MAX) {
+            result.completeExceptionally(budget.reject(target.name()));
+        } else {
+            // A new task lets the other waiters use the writer first.
+            existing.waiters.add(() -> loop.execute(() -> takeOver(target, expectedEpoch, result)));
+        }
+    }
+
+    private static StreamException stopping() {
+        return new StreamException.Closed(Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy");
+    }
+
     private <T> void serve(StreamTask<T> request) {
         if (table.closed) {
-            request.response()
-                    .completeExceptionally(new StreamException.Closed(
-                            Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
+            request.response().completeExceptionally(stopping());
             return;
         }
         List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));

@@ -13,6 +13,7 @@ import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.proto.AdminGrpc.AdminStub;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.DataGrpc.DataStub;
 import io.daybook.proxy.proto.DrainRequest;
 import io.daybook.proxy.proto.FenceRequest;
@@ -40,6 +41,7 @@ import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyState;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.proxy.wire.UnaryCall;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
@@ -48,6 +50,8 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterCommand;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -259,6 +263,20 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     }
 
     @Override
+    public CompletableFuture<Long> execute(Route route, WriterCommand command) {
+        CommandRequest request = Messages.of(command)
+                .setStream(route.name())
+                .setId(route.id().value())
+                .setHops(route.hops())
+                .build();
+        return this.<TailResponse>forward(
+                        route,
+                        (peer, response) ->
+                                peer.data().withDeadlineAfter(ADMIN_TIMEOUT).command(request, response))
+                .thenApply(TailResponse::getTail);
+    }
+
+    @Override
     public CompletableFuture<StreamInfo> seal(Route route) {
         StreamRequest request = StreamRequest.newBuilder()
                 .setStream(route.name())
@@ -341,8 +359,15 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     }
 
     private static StreamException decode(String address, Throwable thrown) {
+        if (Status.fromThrowable(thrown).getCode() == Status.Code.UNIMPLEMENTED
+                && Failures.from(thrown) instanceof StreamException.Unavailable) {
+            return new StreamException.Unsupported(
+                    "the proxy at %s does not support this request; upgrade it".formatted(address), null);
+        }
         StreamException failure = Failures.from(thrown);
-        boolean unresponsive = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
+        boolean unresponsive = failure instanceof StreamException.Unavailable
+                && failure.outcome() == Outcome.UNKNOWN
+                && !Redirects.isFinal(failure);
         return unresponsive ? noResponse(address, Outcome.UNKNOWN, thrown) : failure;
     }
 

@@ -9,6 +9,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.UnplaceableStreams;
 import io.daybook.namespace.ownership.Instances;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -25,11 +26,28 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
 
     @Override
     public Promise<List<NamespaceState>> read(MetaStore store, ClusterLayout cluster, Loop loop) {
-        return ClusterBinding.namespaces(store, cluster, streamRoot, loop)
-                .thenCompose(layouts -> Async.map(loop, layouts, PARALLELISM, layout -> read(store, layout, loop)));
+        return store.children(cluster.root() + "/cookies", loop)
+                .thenCompose(bookies -> ClusterBinding.namespaces(store, cluster, streamRoot, loop)
+                        .thenCompose(layouts -> Async.map(
+                                loop,
+                                layouts,
+                                PARALLELISM,
+                                layout -> unplaceable(store, layout, bookies == null ? 0 : bookies.size(), loop)
+                                        .thenCompose(streams -> read(store, layout, streams, loop)))));
     }
 
-    private static Promise<NamespaceState> read(MetaStore store, NamespaceLayout layout, Loop loop) {
+    private static Promise<List<UnplaceableStream>> unplaceable(
+            MetaStore store, NamespaceLayout layout, int bookies, Loop loop) {
+        return new UnplaceableStreams(store, layout)
+                .read(bookies, loop)
+                .thenApply(streams -> streams.stream()
+                        .map(stream -> new UnplaceableStream(
+                                stream.name(), stream.config().replication()))
+                        .toList());
+    }
+
+    private static Promise<NamespaceState> read(
+            MetaStore store, NamespaceLayout layout, List<UnplaceableStream> unplaceable, Loop loop) {
         return store.children(layout.streams(), loop)
                 .thenCompose(buckets -> store.get(layout.leader(), loop)
                         .thenCompose(leader -> Instances.registered(store, layout, loop)
@@ -37,7 +55,8 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
                                         layout.name(),
                                         buckets != null && !buckets.isEmpty(),
                                         leader == null ? null : new String(leader.data(), StandardCharsets.UTF_8),
-                                        proxies(instances)))));
+                                        proxies(instances),
+                                        unplaceable))));
     }
 
     /** A proxy that has crashed and restarted is registered twice until its old session expires. */

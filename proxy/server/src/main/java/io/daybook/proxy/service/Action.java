@@ -29,6 +29,7 @@ public enum Action {
 
     APPEND(Scope.STREAM, Permission.APPEND),
     FENCE(Scope.STREAM, Permission.APPEND),
+    TAKE_OVER(Scope.STREAM, Permission.APPEND),
     LAST_SEQUENCE(Scope.STREAM, Permission.APPEND),
     RESOLVE_APPEND(Scope.STREAM, Permission.APPEND),
     TAIL(Scope.STREAM, Permission.DESCRIBE),

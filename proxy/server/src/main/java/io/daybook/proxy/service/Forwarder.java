@@ -6,6 +6,7 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterCommand;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +44,9 @@ public interface Forwarder {
 
     /** Forwards {@link WriteOperations#fence}. */
     CompletableFuture<Long> fence(Route route, long fence);
+
+    /** Forwards {@link WriteOperations#execute}. */
+    CompletableFuture<Long> execute(Route route, WriterCommand command);
 
     /** Forwards {@link WriteOperations#seal}. */
     CompletableFuture<StreamInfo> seal(Route route);

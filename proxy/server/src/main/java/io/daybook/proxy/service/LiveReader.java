@@ -16,10 +16,12 @@ public final class LiveReader implements AutoCloseable {
     private final LogStream stream;
     private final StreamReader reader;
     private final int recordsMax;
+    private final long bytesMax;
     private final long until;
     private volatile boolean endOfStream;
 
-    LiveReader(LogStream stream, StreamReader reader, int recordsMax, long until) {
+    LiveReader(LogStream stream, StreamReader reader, int recordsMax, long bytesMax, long until) {
+        this.bytesMax = Math.min(bytesMax, ServiceLimits.LIVE_PAGE_BYTES_MAX);
         this.stream = stream;
         this.reader = reader;
         this.recordsMax = recordsMax;
@@ -48,7 +50,7 @@ public final class LiveReader implements AutoCloseable {
     public CompletableFuture<Page> next() {
         int limit = (int) Math.min(recordsMax, until - reader.offset());
         try {
-            return reader.next(limit, ServiceLimits.LIVE_PAGE_BYTES_MAX, ServiceLimits.HEARTBEAT_INTERVAL)
+            return reader.next(limit, bytesMax, ServiceLimits.HEARTBEAT_INTERVAL)
                     .thenApply(records -> {
                         endOfStream = records.endOfStream();
                         return page(records);

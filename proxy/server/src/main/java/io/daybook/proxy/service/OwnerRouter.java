@@ -52,7 +52,8 @@ final class OwnerRouter {
 
     private static boolean wasNotServed(Throwable failure) {
         return Futures.cause(failure) instanceof StreamException.Unavailable unavailable
-                && unavailable.outcome() == Outcome.NOT_APPLIED;
+                && unavailable.outcome() == Outcome.NOT_APPLIED
+                && !unavailable.isFinal();
     }
 
     /**

@@ -63,7 +63,7 @@ public final class ReadOperations {
                                     .open(found, query.from(), query.options(), memory)
                                     .thenApply(reader -> {
                                         cleanup.add(reader);
-                                        return new LiveReader(found, reader, limit, until);
+                                        return new LiveReader(found, reader, limit, query.bytesMax(), until);
                                     })));
         });
     }

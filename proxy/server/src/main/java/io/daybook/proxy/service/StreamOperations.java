@@ -11,10 +11,10 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.TxidRange;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
 /**
@@ -100,6 +100,12 @@ public final class StreamOperations {
                 caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::describe));
     }
 
+    /** Returns the first and the last transaction id of a stream. */
+    public CompletableFuture<TxidRange> txids(Caller caller, StreamRef stream) {
+        return dispatcher.run(
+                caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::txids));
+    }
+
     /** Returns the id of a stream. Unlike {@link #describe}, this needs no bookies. */
     public CompletableFuture<StreamId> identify(Caller caller, StreamRef stream) {
         return dispatcher.run(
@@ -146,29 +152,19 @@ public final class StreamOperations {
      */
     private static CompletableFuture<StreamInfo> configure(
             LogStream stream, UnaryOperator<StreamConfig> change, int attempt) {
-        AtomicBoolean mayRetry = new AtomicBoolean();
-        return stream.configure(current -> {
-                    StreamConfig next = change.apply(current);
-                    // Changing one of these settings also fails with Invalid. That failure is permanent, so it
-                    // must not be retried.
-                    mayRetry.set(next.txidMode() == current.txidMode()
-                            && next.initialOffset() == current.initialOffset()
-                            && next.eventTimes() == current.eventTimes());
-                    return next;
-                })
-                .exceptionallyCompose(failure -> {
-                    if (!mayRetry.get() || !(Futures.cause(failure) instanceof StreamException.Invalid)) {
-                        return CompletableFuture.failedFuture(failure);
-                    }
-                    if (attempt == CONFIGURE_ATTEMPTS_MAX) {
-                        throw new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED,
-                                "other requests keep changing the configuration of stream %s; retry later"
-                                        .formatted(stream.name()),
-                                failure);
-                    }
-                    return configure(stream, change, attempt + 1);
-                });
+        return stream.configure(change).exceptionallyCompose(failure -> {
+            if (!(Futures.cause(failure) instanceof StreamException.Invalid invalid && invalid.isConcurrentChange())) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            if (attempt == CONFIGURE_ATTEMPTS_MAX) {
+                throw new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "other requests keep changing the configuration of stream %s; retry later"
+                                .formatted(stream.name()),
+                        failure);
+            }
+            return configure(stream, change, attempt + 1);
+        });
     }
 
     /** Returns the default configuration of new streams. */

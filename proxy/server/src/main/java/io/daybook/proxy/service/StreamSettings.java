@@ -11,7 +11,9 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.TxidMode;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,8 @@ public final class StreamSettings {
     private @Nullable DataSize retentionWaitsSizeMax;
     private @Nullable Boolean fenceRequired;
     private @Nullable Boolean eventTimes;
+    private @Nullable Map<String, String> properties;
+    private final Map<String, @Nullable String> propertyChanges = new TreeMap<>();
 
     /** Sets the number of bookies that store a segment. */
     public StreamSettings ensemble(int value) {
@@ -142,6 +146,18 @@ public final class StreamSettings {
         return this;
     }
 
+    /** Replaces all properties. */
+    public StreamSettings properties(Map<String, String> value) {
+        properties = Map.copyOf(value);
+        return this;
+    }
+
+    /** Sets one property, or removes it if {@code value} is null. The other properties are kept. */
+    public StreamSettings property(String key, @Nullable String value) {
+        propertyChanges.put(key, value);
+        return this;
+    }
+
     /** Returns whether every setting is set, so that the result of {@link #applyTo} does not depend on its argument. */
     boolean isComplete() {
         return Stream.of(
@@ -161,7 +177,8 @@ public final class StreamSettings {
                         retentionWaits,
                         retentionWaitsSizeMax,
                         fenceRequired,
-                        eventTimes)
+                        eventTimes,
+                        properties)
                 .allMatch(Objects::nonNull);
     }
 
@@ -173,6 +190,8 @@ public final class StreamSettings {
     public StreamConfig applyTo(StreamConfig base) {
         Replication replication = base.replication();
         Retention retention = base.retention();
+        Map<String, String> nextProperties = new TreeMap<>(requireNonNullElse(properties, base.properties()));
+        propertyChanges.forEach((key, value) -> nextProperties.compute(key, (same, old) -> value));
         try {
             return base.toBuilder()
                     .replication(new Replication(
@@ -189,6 +208,7 @@ public final class StreamSettings {
                     .batchSizeMax(requireNonNullElse(batchSizeMax, base.batchSizeMax()))
                     .fenceRequired(requireNonNullElse(fenceRequired, base.fenceRequired()))
                     .eventTimes(requireNonNullElse(eventTimes, base.eventTimes()))
+                    .properties(nextProperties)
                     .retention(new Retention(
                             requireNonNullElse(retentionAge, retention.ageMax()),
                             requireNonNullElse(retentionSize, retention.sizeMax()),

@@ -6,14 +6,18 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.proxy.owned.Takeover;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -153,6 +157,74 @@ public final class WriteOperations {
             return router.route(
                     caller, stream, 0, target -> owned.fence(target, fence), route -> forwarder.fence(route, fence));
         });
+    }
+
+    /**
+     * Fences the current writer of a stream, and makes the caller its leader.
+     *
+     * @param expectedEpoch the stream's epoch; otherwise the request fails with ConditionFailed and that epoch
+     */
+    public CompletableFuture<Takeover> takeOver(Caller caller, StreamRef stream, long expectedEpoch) {
+        return dispatcher.run(
+                caller,
+                Action.TAKE_OVER,
+                stream,
+                cleanup -> owned.takeOver(new Target(stream.name(), stream.idOrZero(), ""), expectedEpoch));
+    }
+
+    /** Executes a command unless its fence or writer is outdated, and returns the tail. */
+    public CompletableFuture<Long> execute(Caller caller, StreamRef stream, WriterCommand command) {
+        Action action = switch (command.kind()) {
+            case BARRIER, RESIGN -> Action.FENCE;
+            case TRUNCATE -> Action.TRUNCATE;
+            case SEAL -> Action.SEAL;
+        };
+        return dispatcher.run(caller, action, stream, cleanup -> route(caller, stream, command));
+    }
+
+    private CompletableFuture<Long> route(Caller caller, StreamRef stream, WriterCommand command) {
+        return router.route(
+                caller,
+                stream,
+                0,
+                target -> owned.execute(target, command),
+                route -> forwarder.execute(route, command));
+    }
+
+    /** Truncates as {@link StreamOperations#truncate} does, unless the fence of {@code guard} is outdated. */
+    public CompletableFuture<StreamInfo> truncate(
+            Caller caller,
+            StreamRef stream,
+            StartPosition before,
+            boolean fixedPositionOnly,
+            OptionalLong clientMillis,
+            AppendOptions guard) {
+        return dispatcher.run(
+                caller,
+                Action.TRUNCATE,
+                stream,
+                cleanup -> requests.open(stream.name(), stream.idOrZero())
+                        .thenCompose(found -> StreamRequests.truncationOffset(
+                                        found, before, fixedPositionOnly, clientMillis)
+                                .thenCompose(offset -> executeAndDescribe(
+                                        caller,
+                                        found,
+                                        new WriterCommand(WriterCommand.Kind.TRUNCATE, offset, guard)))));
+    }
+
+    /** Seals a stream permanently unless the fence of {@code guard} is outdated, and describes it. */
+    public CompletableFuture<StreamInfo> seal(Caller caller, StreamRef stream, AppendOptions guard) {
+        return dispatcher.run(
+                caller,
+                Action.SEAL,
+                stream,
+                cleanup -> requests.open(stream.name(), stream.idOrZero())
+                        .thenCompose(found ->
+                                executeAndDescribe(caller, found, WriterCommand.of(WriterCommand.Kind.SEAL, guard))));
+    }
+
+    private CompletableFuture<StreamInfo> executeAndDescribe(Caller caller, LogStream stream, WriterCommand command) {
+        return route(caller, StreamRef.of(stream.name(), stream.id()), command).thenCompose(tail -> stream.describe());
     }
 
     /** Seals a stream permanently, and describes it. */

@@ -2,6 +2,7 @@ package io.daybook.proxy.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import com.linecorp.armeria.client.BlockingWebClient;
@@ -42,6 +43,9 @@ import io.daybook.proxy.proto.WatchRequest;
 import io.daybook.proxy.proto.WatchResponse;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.grpc.CallOptions;
 import io.grpc.Grpc;
@@ -543,6 +547,9 @@ class GrpcApiTest {
     @Test
     void combinesWritesOfPipelinedCommits() throws Exception {
         create("commits");
+        data.append(Messages.append(Collections.nCopies(500, LogRecord.of("r")), AppendOptions.DEFAULT)
+                .setStream("commits")
+                .build());
         long writes = proxies.metric(url, "daybook.metadata.seconds", "write");
         Received<CursorRequest, CursorResponse> session = hold("commits", CursorRequest.newBuilder());
         for (int offset = 1; offset <= 500; offset++) {
@@ -645,5 +652,27 @@ class GrpcApiTest {
         } finally {
             stopping.shutdownNow();
         }
+    }
+
+    @Test
+    void refusesTruncationAndSealWithOldFence() {
+        admin.create(CreateRequest.newBuilder().setStream("old-fence").build());
+        data.append(Messages.append(List.of(LogRecord.of("a")), AppendOptions.DEFAULT.withFence(2))
+                .setStream("old-fence")
+                .build());
+        TruncateRequest.Builder truncate = TruncateRequest.newBuilder()
+                .setStream("old-fence")
+                .setBefore(Position.newBuilder().setOffset(1));
+        StreamRequest.Builder seal = StreamRequest.newBuilder().setStream("old-fence");
+
+        assertThat(Failures.from(
+                        catchThrowable(() -> admin.truncate(truncate.setFence(1).build()))))
+                .isInstanceOf(StreamException.FenceRejected.class);
+        assertThat(Failures.from(
+                        catchThrowable(() -> admin.seal(seal.setFence(1).build()))))
+                .isInstanceOf(StreamException.FenceRejected.class);
+
+        assertThat(admin.truncate(truncate.setFence(2).build()).getHead()).isEqualTo(1);
+        assertThat(admin.seal(seal.setFence(2).build()).getSealed()).isTrue();
     }
 }

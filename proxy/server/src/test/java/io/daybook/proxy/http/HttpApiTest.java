@@ -83,6 +83,74 @@ class HttpApiTest {
     }
 
     @Test
+    void refusesTruncationAndSealWithOldFenceThroughEveryProxy() throws Exception {
+        send("PUT", url + "/fenced", "");
+        send("POST", url + "/fenced/records?fence=2", "a\nb", "Content-Type", "text/plain");
+
+        for (String proxy : List.of(url, other)) {
+            assertThat(List.of(
+                            send("POST", proxy + "/fenced:truncate?fence=1", "{\"before\":2}"),
+                            send("POST", proxy + "/fenced:seal?fence=1", "")))
+                    .allSatisfy(response -> assertThat(response.body()).contains("FENCE_REJECTED", "\"actual\":2"));
+            assertThat(send("POST", proxy + "/fenced:truncate?fence=2", "{\"before\":1}")
+                            .body())
+                    .contains("\"head\":1,\"tail\":2,\"sealed\":false");
+        }
+        assertThat(send("POST", other + "/fenced:seal?fence=2", "").body()).contains("\"sealed\":true");
+    }
+
+    @Test
+    void returnsLastTxidOfTruncatedStream() throws Exception {
+        send("PUT", url + "/txids", "{\"txidMode\":\"APPLICATION\"}");
+        appendJson("txids", "{\"records\":[{\"text\":\"a\",\"txid\":10},{\"text\":\"b\",\"txid\":30}]}");
+        send("POST", url + "/txids:seal", "");
+        assertThat(send("GET", url + "/txids:txids", "").body()).isEqualTo("{\"first\":10,\"last\":30}\n");
+
+        send("POST", url + "/txids:truncate", "{\"before\":2}");
+
+        assertThat(send("GET", other + "/txids:txids", "").body()).isEqualTo("{\"last\":30}\n");
+    }
+
+    @Test
+    void mergesProperties() throws Exception {
+        send("PUT", url + "/described", "{\"properties\":{\"a\":\"1\",\"b\":\"2\"}}");
+
+        assertThat(send("PATCH", url + "/described", "{\"properties\":{\"a\":null,\"c\":\"3\"}}")
+                        .body())
+                .contains("\"properties\":{\"b\":\"2\",\"c\":\"3\"}");
+        assertThat(send("PATCH", url + "/described", "{\"properties\":{\"a\":1}}")
+                        .statusCode())
+                .isEqualTo(400);
+        assertThat(send("PATCH", url + "/described", "{\"properties\":null}").body())
+                .doesNotContain("properties");
+    }
+
+    @Test
+    void ignoresCacheBustersOnEveryKindOfRequest() throws Exception {
+        assertThat(List.of(
+                        send("PUT", url + "/busted?timestamp=1", ""),
+                        send("POST", url + "/busted/records?timestamp=1&_=2", "a", "Content-Type", "text/plain"),
+                        send("GET", url + "/busted/records?timestamp=1&time=2&nocache", "", "Accept", "text/html"),
+                        send("PATCH", url + "/busted?t=1", "{}"),
+                        send("DELETE", url + "/busted?ts=1", "")))
+                .allSatisfy(response -> assertThat(response.statusCode()).isBetween(200, 204));
+    }
+
+    @Test
+    void sendsDataLinesOnlyForRecordsUntilEndOfEvents() throws Exception {
+        send("PUT", url + "/data-lines", "");
+        appendText("data-lines", "a\nb");
+        send("POST", url + "/data-lines:seal", "");
+
+        String events = send("GET", url + "/data-lines/records", "", "Accept", "text/event-stream")
+                .body();
+
+        assertThat(events.substring(0, events.indexOf("event: end")).lines().filter(line -> line.startsWith("data:")))
+                .hasSize(2)
+                .allMatch(line -> line.contains("\"offset\""));
+    }
+
+    @Test
     void rejectsRequestWithIdOfReplacedStream() throws Exception {
         send("PUT", url + "/pinned", "");
         String id = appendText("pinned", "old")

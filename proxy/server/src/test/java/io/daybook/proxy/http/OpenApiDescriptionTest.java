@@ -167,6 +167,7 @@ class OpenApiDescriptionTest {
         call(Route.APPEND_RECORDS, "/s/records", append, 200);
         call(Route.DESCRIBE_STREAM, "/s", "", 200);
         call(Route.SEAL_STREAM, "/s:seal", "", 200);
+        call(Route.READ_TXIDS, "/s:txids", "", 200);
         call(Route.READ_RECORDS, "/s/records", "", 200);
         call(Route.READ_RECORDS, "/s/records?from=0", "", 400);
         call(Route.CREATE_TICKET, "/s:ticket", "", 200);

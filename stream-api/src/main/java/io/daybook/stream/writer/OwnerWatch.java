@@ -6,31 +6,35 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.time.Duration;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the metadata of an owned stream for new retention limits and for truncation. Both can require a roll, because
- * the records of the open segment cannot be deleted.
+ * Watches the metadata of an owned stream for the changes that other processes make: a new configuration, a truncation,
+ * and a request to release the stream. A truncation can require a roll, because the records of the open segment cannot
+ * be deleted.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
-final class RetentionWatch {
+final class OwnerWatch {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(30);
     private static final Duration IDLE_INTERVAL = Duration.ofDays(1);
     private static final Duration TRUNCATION_DELAY_MIN = Duration.ofSeconds(1);
 
     private final WriterEnvironment env;
-    private final Runnable onNewLimits;
+    private final Runnable onNewConfig;
     private final LongConsumer onTruncated;
     private final PeriodicTask reads;
     private final MetaStore.Watch watch;
 
     private RollLimits limits;
     private long head;
+    private int releaseRequests;
+    private volatile Runnable onReleaseRequested = () -> {};
     private boolean upToDate;
     private Loop.@Nullable Timer truncationTimer;
 
@@ -40,15 +44,15 @@ final class RetentionWatch {
      * @param onTruncated receives the new head once the head has been unchanged for the read grace period. Without this
      *     delay, a stream that is constantly truncated to its tail would roll constantly.
      */
-    RetentionWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewLimits, LongConsumer onTruncated) {
+    OwnerWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewConfig, LongConsumer onTruncated) {
         this.env = env;
-        this.onNewLimits = onNewLimits;
+        this.onNewConfig = onNewConfig;
         this.onTruncated = onTruncated;
         this.limits = RollLimits.of(stream.config(), env.settings().readGrace());
         this.head = stream.head();
         this.reads = new PeriodicTask(
                 env.loop(),
-                "reading the limits of stream " + env.name(),
+                "reading the settings of stream " + env.name(),
                 () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
                 this::read);
         // No initial read is needed: the owner's first metadata write, which opens a segment, triggers the watch.
@@ -57,6 +61,11 @@ final class RetentionWatch {
 
     RollLimits limits() {
         return limits;
+    }
+
+    /** Sets the listener for requests to release the stream. May be called from any thread. */
+    void onReleaseRequested(Runnable listener) {
+        onReleaseRequested = listener;
     }
 
     void close() {
@@ -87,10 +96,16 @@ final class RetentionWatch {
                     Deadline.nanos(env.settings().readGrace()));
             truncationTimer = env.loop().schedule(delayNanos, () -> onTruncated.accept(head));
         }
-        RollLimits next = RollLimits.of(stream.config(), env.settings().readGrace());
-        if (!next.equals(limits)) {
-            limits = next;
-            onNewLimits.run();
+        if (!stream.config().equals(env.config())) {
+            env.latestConfig().set(stream.config());
+            limits = RollLimits.of(stream.config(), env.settings().readGrace());
+            onNewConfig.run();
+        }
+        if (stream.epoch() == env.mutations().epoch()
+                && Leadership.ownerYields(stream)
+                && Leadership.releaseRequests(stream) != releaseRequests) {
+            releaseRequests = Leadership.releaseRequests(stream);
+            onReleaseRequested.run();
         }
     }
 

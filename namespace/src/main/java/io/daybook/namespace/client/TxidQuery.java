@@ -1,0 +1,120 @@
+package io.daybook.namespace.client;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.Gap;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.TxidRange;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.reader.StreamReaders;
+import io.daybook.stream.reader.TailQuery.Tail;
+import java.time.Duration;
+import java.util.OptionalLong;
+
+/** Finds the first and the last txid of a stream, and checks exact txid positions against them. */
+final class TxidQuery {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(5), Duration.ofMillis(500));
+    private static final ReaderOptions SKIPPING = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.LOST);
+
+    private final StreamReaders readers;
+    private final StreamId stream;
+    private final Loop loop;
+
+    TxidQuery(StreamReaders readers, StreamId stream, Loop loop) {
+        this.readers = readers;
+        this.stream = stream;
+        this.loop = loop;
+    }
+
+    private record Ends(Tail tail, TxidRange txids) {}
+
+    Promise<TxidRange> range() {
+        return ends().thenApply(Ends::txids);
+    }
+
+    /**
+     * Fails with OffsetBeyondTail if a later record could have a smaller txid than {@code txid}, and with
+     * OffsetTruncated if a truncated record may have had that txid or a larger one.
+     */
+    Promise<Void> requireExact(long txid, boolean allowsTruncated) {
+        return ends().thenAccept(ends -> {
+            StreamMetadata metadata = ends.tail().metadata();
+            long last = ends.txids().last().orElse(0);
+            if (txid - 1 > last) {
+                throw new StreamException.OffsetBeyondTail(
+                        ends.tail().offset(),
+                        "txid %d of stream %s does not exist yet: the last txid is %d"
+                                .formatted(txid, metadata.name(), last));
+            }
+            long oldest = ends.txids().first().orElse(last + 1);
+            if (!allowsTruncated && metadata.head() > metadata.config().initialOffset() && txid < oldest) {
+                throw new StreamException.OffsetTruncated(
+                        metadata.head(),
+                        "txid %d of stream %s has been truncated; the oldest txid that can be read is %d"
+                                .formatted(txid, metadata.name(), oldest));
+            }
+        });
+    }
+
+    private Promise<Ends> ends() {
+        return Async.on(loop, this::tailWithTxid)
+                .thenCompose(tail ->
+                        first(tail).thenApply(first -> new Ends(tail, new TxidRange(first, tail.lastTxid()))));
+    }
+
+    /** Waits until the bookies have confirmed what a writer of this process has acknowledged so far. */
+    private Promise<Tail> tailWithTxid() {
+        Deadline deadline = Deadline.after(loop.clock(), TIMEOUT);
+        long seen = readers.seenTail(stream);
+        return Retry.until(
+                loop,
+                deadline,
+                BACKOFF,
+                StreamException.Unavailable.class::isInstance,
+                () -> loop.<Tail>adopt(readers.confirmedTail(stream)).thenApply(tail -> {
+                    if (tail.offset() < seen) {
+                        throw unavailable(tail);
+                    }
+                    return tail;
+                }));
+    }
+
+    private Promise<OptionalLong> first(Tail tail) {
+        if (tail.metadata().head() >= tail.offset()) {
+            return loop.completed(OptionalLong.empty());
+        }
+        return loop.<StreamReader>adopt(readers.open(stream, StartPosition.head(), SKIPPING))
+                .thenCompose(reader -> readFirst(reader, tail).whenComplete((txid, failure) -> reader.close()));
+    }
+
+    private Promise<OptionalLong> readFirst(StreamReader reader, Tail tail) {
+        if (reader.offset() >= tail.offset()) {
+            return loop.completed(OptionalLong.empty());
+        }
+        return loop.<Records>adopt(reader.next(1, 1, TIMEOUT)).thenCompose(page -> {
+            if (!page.records().isEmpty()) {
+                return loop.completed(OptionalLong.of(page.records().get(0).txid()));
+            }
+            return page.gaps().isEmpty() ? loop.failed(unavailable(tail)) : readFirst(reader, tail);
+        });
+    }
+
+    private static StreamException unavailable(Tail tail) {
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "cannot find the txids of stream %s: the bookies do not return its records"
+                        .formatted(tail.metadata().name()),
+                null);
+    }
+}

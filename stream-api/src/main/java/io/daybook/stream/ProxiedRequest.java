@@ -1,0 +1,37 @@
+package io.daybook.stream;
+
+import io.daybook.base.Internal;
+import java.util.List;
+
+/**
+ * What the client of a proxy adds to an append.
+ *
+ * @param writerEpoch the ownership epoch in which the client's writer was opened, or {@link #NO_WRITER}
+ * @param leader whether that writer has taken the stream over; see {@link WriterClaim}
+ * @param appendSizes if the request combines several appends of one producer, the number of records in each. The
+ *     appends have consecutive sequence numbers. Otherwise empty.
+ * @param whole whether those appends have never been sent in other requests, so that a duplicate has consecutive offsets
+ * @hidden
+ */
+@Internal
+public record ProxiedRequest(long writerEpoch, boolean leader, List<Integer> appendSizes, boolean whole) {
+    public static final long NO_WRITER = -1;
+    public static final ProxiedRequest NONE = new ProxiedRequest(NO_WRITER, false, List.of(), false);
+
+    public ProxiedRequest {
+        appendSizes = List.copyOf(appendSizes);
+    }
+
+    public static ProxiedRequest of(long writerEpoch, boolean leader) {
+        return new ProxiedRequest(writerEpoch, leader, List.of(), false);
+    }
+
+    public ProxiedRequest combining(List<Integer> sizes, boolean isWhole) {
+        return new ProxiedRequest(writerEpoch, leader, sizes, isWhole);
+    }
+
+    /** Returns whether the request combines several appends. */
+    public boolean isCombined() {
+        return !appendSizes.isEmpty();
+    }
+}

@@ -1,0 +1,58 @@
+package io.daybook.stream.writer;
+
+import io.daybook.stream.ProxiedRequest;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.Leadership;
+import io.daybook.stream.metadata.StreamMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces the exclusiveness of a proxy's client that has taken the stream over; see {@link WriterClaim}.
+ *
+ * <ul>
+ *   <li>A request of a former leader is rejected.
+ *   <li>While there is a leader, a request of a writer that was opened before its takeover is rejected.
+ *   <li>Any other append is accepted, and replaces the leader. A proxy cannot tell whether the leader is alive, and a
+ *       leader that has crashed must not block the stream. The same holds for a direct leader that has lost the stream during an outage.
+ * </ul>
+ *
+ * <p>Thread safety: confined to the stream's loop.
+ */
+final class LeaderGuard {
+    private final String stream;
+    private long leaderEpoch;
+    private boolean absentLeader;
+
+    LeaderGuard(StreamMetadata metadata) {
+        this.stream = metadata.name();
+        this.leaderEpoch = Leadership.proxiedLeader(metadata);
+        this.absentLeader = Leadership.hasAbsentLeader(metadata);
+    }
+
+    /** Returns why a request must be rejected, or null. {@code fence} is the stream's fencing token. */
+    @Nullable
+    StreamException refusal(ProxiedRequest request, long fence) {
+        long writer = request.writerEpoch();
+        boolean replaced =
+                request.leader() ? writer != leaderEpoch : writer != ProxiedRequest.NO_WRITER && writer < leaderEpoch;
+        if (!replaced) {
+            return null;
+        }
+        String reason = leaderEpoch == Leadership.NONE
+                ? "another writer has opened the stream or appended to it"
+                : "another writer took the stream over in epoch " + leaderEpoch;
+        return new StreamException.FenceRejected(
+                fence,
+                "stream %s: the writer of epoch %d was replaced, because %s; open a new writer, and read the new records before you append"
+                        .formatted(stream, writer, reason),
+                true);
+    }
+
+    /** Removes the leader, and returns whether there was one. The caller must store that before any later batch. */
+    boolean endLeadership() {
+        boolean hadLeader = leaderEpoch != Leadership.NONE || absentLeader;
+        absentLeader = false;
+        leaderEpoch = Leadership.NONE;
+        return hadLeader;
+    }
+}
