@@ -5,6 +5,8 @@ import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.session.Ensemble;
 import io.daybook.ledger.session.SlotBits;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -95,6 +97,11 @@ public final class EnsembleChange {
             return new Plan(Verdict.CHANGE, replaced(slots, all), all);
         }
         int candidates = Math.min(slots.size(), SUBSET_SLOTS_MAX);
+        if (candidates < slots.size()) {
+            // Not every slot can be tried, so those that an ack quorum needs come first.
+            long needed = ensemble.writeSetsWithoutAckQuorum(failed);
+            slots.sort(Comparator.comparing(slot -> (needed & 1L << slot) == 0));
+        }
         for (int size = Math.min(slots.size() - 1, candidates); size > 0; size--) {
             for (int mask = 1; mask < 1 << candidates; mask++) {
                 if (Integer.bitCount(mask) != size) {
@@ -120,6 +127,7 @@ public final class EnsembleChange {
                 subset.add(slots.get(i));
             }
         }
+        Collections.sort(subset);
         return subset;
     }
 
