@@ -1071,7 +1071,7 @@
                     <requireProperty>
                       <!-- No suite is excluded, or the expression negates each tag, or it asks for tests without one -->
                       <property>groups.selection</property>
-                      <regex>.*;|(!\s*(?!none)\w+|!\s*\((?:[^!()]|\(\))*\)|[^\w!])*;.*|(.*[^!])?none.*</regex>
+                      <regex>.*;|(!\s*(?!none)\w+|!\s*\((?:[^!()]|\([^!()]*\))*\)|[^\w!])*;.*|(.*[^!])?none.*</regex>
                       <regexMessage>-Dgroups=${groups} selects tests that the default run excludes; add -Dlong, or use -Dsuite=NAME</regexMessage>
                     </requireProperty>
                   </rules>

@@ -2,11 +2,12 @@ package io.daybook.suite;
 
 import io.daybook.base.net.PortReservations;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 
 /**
- * Ports for servers that cannot listen on port 0, or that a test restarts at the same address. The ports stay reserved
- * until the JVM exits, so that concurrent tests do not get them.
+ * Ports for servers that cannot listen on port 0, or that a test restarts at the same address. On Linux, the ports stay
+ * reserved until the JVM exits, so that concurrent tests do not get them.
  */
 public final class TestPorts {
     private static final PortReservations RESERVATIONS = new PortReservations();
@@ -24,10 +25,10 @@ public final class TestPorts {
     /** Reserves ten ports that differ only in their last digit, and returns their other digits. */
     public static int reservePrefix() {
         while (true) {
-            int first = reserve();
-            int prefix = first / 10;
+            // Below the ephemeral ports, from which other JVMs reserve.
+            int prefix = ThreadLocalRandom.current().nextInt(1_000, 3_000);
             if (IntStream.range(10 * prefix, 10 * prefix + 10)
-                    .allMatch(port -> port == first || RESERVATIONS.reserveIfFree(port) == port)) {
+                    .allMatch(port -> RESERVATIONS.reserveIfFree(port) == port)) {
                 return prefix;
             }
         }

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -26,13 +27,22 @@ public final class PortReservations implements AutoCloseable {
     /** Reserves any free port until {@link #close}, and returns it. */
     public synchronized int reserve() {
         try {
-            return bind(0);
+            // Where ports cannot be reserved, the operating system may assign the same one again.
+            Set<Integer> earlier = Set.copyOf(sockets.keySet());
+            int port;
+            do {
+                port = bind(0);
+            } while (earlier.contains(port));
+            return port;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot reserve a port on %s: %s".formatted(LOOPBACK, e.getMessage()), e);
         }
     }
 
-    /** Reserves {@code port} and returns it. Returns 0 if the port is 0, in use, or already reserved by this object. */
+    /**
+     * Reserves {@code port} and returns it. Returns 0 if the port is 0, in use, or already reserved by this object.
+     * Reservations of other objects and processes are not detected.
+     */
     public synchronized int reserveIfFree(int port) {
         try {
             return port == 0 || sockets.containsKey(port) ? 0 : bind(port);
