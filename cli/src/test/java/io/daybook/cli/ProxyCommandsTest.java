@@ -18,9 +18,14 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -163,6 +168,31 @@ class ProxyCommandsTest {
                 .assertSucceeded(0);
         CommandOutcome.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", staging)
                 .assertFailed(ExitCode.REFUSED, "another cluster");
+    }
+
+    @Test
+    void connectsAgainAfterAnAttemptHasTimedOut() throws Exception {
+        AtomicInteger connections = new AtomicInteger();
+        try (ServerSocket server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            Thread acceptor = new Thread(() -> {
+                try (Socket _silent = server.accept()) {
+                    while (true) {
+                        try (Socket _closed = server.accept()) {
+                            connections.incrementAndGet();
+                        }
+                    }
+                } catch (IOException testEnded) {
+                    // Closing the server stops this thread.
+                }
+            });
+            acceptor.start();
+
+            CommandOutcome.daybook("proxy", "drain", "127.0.0.1:" + server.getLocalPort())
+                    .assertFailed(ExitCode.UNAVAILABLE, "no proxy responds");
+        }
+
+        // The first attempt has one further connection, on which it tries an HTTP/1.1 upgrade.
+        assertThat(connections).hasValueGreaterThan(1);
     }
 
     @Test

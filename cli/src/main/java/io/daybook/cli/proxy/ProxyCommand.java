@@ -147,7 +147,7 @@ public final class ProxyCommand extends CommandGroup {
                 throw new CommandFailure(ExitCode.USAGE, "'%s' is not of the form host:port".formatted(address));
             }
             ProxyLinks links = client.read().proxies().links();
-            return new ProxyConnection(links, new ProxyCalls(links), links.url(address));
+            return new ProxyConnection(links, ProxyCalls.forCommand(links), links.url(address));
         }
 
         @Override

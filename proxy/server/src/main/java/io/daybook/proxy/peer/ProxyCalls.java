@@ -4,6 +4,8 @@ import com.linecorp.armeria.client.ClientRequestContext;
 import com.linecorp.armeria.client.HttpClient;
 import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
+import com.linecorp.armeria.client.retry.RetryRule;
+import com.linecorp.armeria.client.retry.RetryingClient;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseCompleteException;
@@ -78,9 +80,12 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
+    private static final Duration COMMAND_EXTRA_TIME = Duration.ofSeconds(15);
+    private static final int COMMAND_CONNECT_ATTEMPTS = 3;
 
     private final ConcurrentHashMap<String, Peer> peers = new ConcurrentHashMap<>();
     private final ProxyLinks links;
+    private final boolean command;
 
     private record Peer(DataStub data, AdminStub admin, ProxiesStub proxies) {}
 
@@ -91,7 +96,21 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     /** Calls proxies with the connections and the token of {@code links}. */
     public ProxyCalls(ProxyLinks links) {
+        this(links, false);
+    }
+
+    private ProxyCalls(ProxyLinks links, boolean command) {
         this.links = links;
+        this.command = command;
+    }
+
+    /**
+     * Returns a client for a command. A proxy must notice a failed peer quickly, but a JVM that has just started on a
+     * busy machine needs seconds for its first calls. This client therefore waits longer, and repeats a connection
+     * attempt that failed.
+     */
+    public static ProxyCalls forCommand(ProxyLinks links) {
+        return new ProxyCalls(links, true);
     }
 
     // ---- state and handover
@@ -181,7 +200,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         } catch (IllegalArgumentException malformed) {
             return CompletableFuture.failedFuture(noResponse(address, Outcome.UNKNOWN, malformed));
         }
-        return UnaryCall.start(call, proxy.withDeadlineAfter(timeout))
+        return UnaryCall.start(call, proxy.withDeadlineAfter(command ? timeout.plus(COMMAND_EXTRA_TIME) : timeout))
                 .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(decode(address, thrown)));
     }
 
@@ -331,6 +350,12 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                     .decorator(ProxyCalls::endQuietly)
                     .responseTimeout(Duration.ZERO)
                     .maxResponseLength(0);
+            if (command) {
+                stubs.decorator(RetryingClient.builder(RetryRule.onUnprocessed())
+                        .maxTotalAttempts(COMMAND_CONNECT_ATTEMPTS)
+                        .responseTimeoutMillisForEachAttempt(0)
+                        .newDecorator());
+            }
             return new Peer(stubs.build(DataStub.class), stubs.build(AdminStub.class), stubs.build(ProxiesStub.class));
         });
     }
@@ -376,6 +401,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     }
 
     private static StreamException noResponse(String address, Outcome outcome, Throwable cause) {
-        return new StreamException.Unavailable(outcome, "no proxy responds at %s".formatted(address), cause);
+        boolean late = Status.fromThrowable(cause).getCode() == Status.Code.DEADLINE_EXCEEDED;
+        return new StreamException.Unavailable(
+                outcome, "no proxy responds at %s%s".formatted(address, late ? ": the call timed out" : ""), cause);
     }
 }
