@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -116,6 +117,25 @@ class FollowerMemoryTest {
         followers.forEach(StreamReader::close);
         world.sim.runFor(Duration.ofMillis(1));
         assertThat(memory.readers().used()).isZero();
+    }
+
+    @Test
+    void opensFollowerWithoutWaitingForTheTurnsOfAllOthers() {
+        append(2);
+        List<Reservation> turns =
+                Stream.generate(memory.readers()::newReservation).limit(20).toList();
+        turns.forEach(turn -> turn.reserve(ProxyMemory.READER_BYTES, LONG_WAIT, loop));
+        CompletableFuture<StreamReader> opening =
+                tails.open(stream, StartPosition.offset(1), ReaderOptions.DEFAULT, response());
+
+        turns.get(0).close();
+
+        StreamReader follower = world.await(opening);
+        assertThat(turns.get(2).bytes()).as("the next turn").isEqualTo(ProxyMemory.READER_BYTES);
+        turns.forEach(Reservation::close);
+        assertThat(world.await(follower.next(1, 1, LONG_WAIT)))
+                .extracting(ReadRecord::offset)
+                .containsExactly(1L);
     }
 
     @Test

@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
  *
- * <p>Waiting reservations are served in arrival order. A reservation that is larger than half of the capacity is
+ * <p>Waiting reservations are served in arrival order. Brief ones have their own queue, and the two queues take turns.
+ * A reservation that is larger than half of the capacity is
  * granted as soon as half of the capacity is free, so that a record of any size can be served. The budget can then
  * exceed its capacity until that reservation is released.
  *
@@ -42,6 +43,8 @@ public final class MemoryBudget {
     private final AtomicLong evictions = new AtomicLong();
 
     private final Map<Reservation, Waiter> waiters = new LinkedHashMap<>();
+    private final Map<Reservation, Waiter> briefWaiters = new LinkedHashMap<>();
+    private boolean briefWaitersTurn = true;
     // The reservations that are waiting for their client, ordered by the time of their last progress.
     private final Map<Reservation, Transfer> transfers = new LinkedHashMap<>();
     private long used;
@@ -79,7 +82,7 @@ public final class MemoryBudget {
 
     /** Returns the number of reservations that wait for memory. */
     public synchronized int waiting() {
-        return waiters.size();
+        return waiters.size() + briefWaiters.size();
     }
 
     void register(Metrics metrics) {
@@ -98,12 +101,14 @@ public final class MemoryBudget {
     private void grantWaiters() {
         List<Waiter> granted;
         synchronized (this) {
-            if (waiters.isEmpty()) {
+            if (waiting() == 0) {
                 return;
             }
             granted = new ArrayList<>();
-            Iterator<Map.Entry<Reservation, Waiter>> queue = waiters.entrySet().iterator();
-            while (queue.hasNext()) {
+            while (waiting() > 0) {
+                boolean brief = waiters.isEmpty() || (briefWaitersTurn && !briefWaiters.isEmpty());
+                Iterator<Map.Entry<Reservation, Waiter>> queue =
+                        (brief ? briefWaiters : waiters).entrySet().iterator();
                 Map.Entry<Reservation, Waiter> first = queue.next();
                 if (!fits(first.getKey(), first.getValue().bytes())) {
                     break;
@@ -111,6 +116,7 @@ public final class MemoryBudget {
                 first.getKey().hold(first.getValue().bytes());
                 granted.add(first.getValue());
                 queue.remove();
+                briefWaitersTurn = !brief;
             }
         }
         granted.forEach(waiter -> waiter.granted().complete(true));
@@ -168,7 +174,7 @@ public final class MemoryBudget {
             synchronized (MemoryBudget.this) {
                 grows = bytes > held;
                 scarce = used - held + bytes > capacity / 2;
-                granted = !closed && (!grows || (waiters.isEmpty() && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
+                granted = !closed && (!grows || (waiting() == 0 && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
                 if (granted) {
                     hold(bytes);
                 }
@@ -200,6 +206,19 @@ public final class MemoryBudget {
          *     was released first. Unless it is already complete, it completes on {@code loop}.
          */
         public CompletableFuture<Boolean> reserve(long bytes, Duration maxWait, Loop loop) {
+            return reserve(bytes, maxWait, loop, waiters);
+        }
+
+        /**
+         * Changes the size as {@link #reserve(long, Duration, Loop)} does, but does not wait behind all other
+         * reservations. The caller must release the memory soon if others are waiting.
+         */
+        public CompletableFuture<Boolean> reserveBriefly(long bytes, Duration maxWait, Loop loop) {
+            return reserve(bytes, maxWait, loop, briefWaiters);
+        }
+
+        private CompletableFuture<Boolean> reserve(
+                long bytes, Duration maxWait, Loop loop, Map<Reservation, Waiter> queue) {
             if (tryResize(bytes)) {
                 return CompletableFuture.completedFuture(true);
             }
@@ -209,7 +228,7 @@ public final class MemoryBudget {
                 if (closed) {
                     return CompletableFuture.completedFuture(false);
                 }
-                waiters.put(this, waiter);
+                queue.put(this, waiter);
             }
             grantWaiters();
             checkLater(waiter, Deadline.after(loop.clock(), maxWait), loop);
@@ -234,7 +253,7 @@ public final class MemoryBudget {
 
         private boolean leaveQueue(Waiter waiter) {
             synchronized (MemoryBudget.this) {
-                return waiters.remove(this, waiter);
+                return waiters.remove(this, waiter) || briefWaiters.remove(this, waiter);
             }
         }
 
@@ -277,7 +296,7 @@ public final class MemoryBudget {
             synchronized (MemoryBudget.this) {
                 hold(0);
                 transfers.remove(this);
-                waiter = waiters.remove(this);
+                waiter = (briefWaiters.containsKey(this) ? briefWaiters : waiters).remove(this);
             }
             if (waiter != null) {
                 waiter.granted().complete(false);

@@ -118,12 +118,21 @@ public final class SharedTails implements AutoCloseable {
         Loop loop = shard.loop();
         Reservation readerMemory = memory.readers().newReservation();
         CompletableFuture<StreamReader> opened = readerMemory
-                .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
+                .reserveBriefly(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
                         ? TailWait.openReader(stream, start, options, loop)
                         : CompletableFuture.failedFuture(readerMemory.rejection()))
-                .<StreamReader>thenApply(
-                        reader -> new Follower(shard, stream, reader.offset(), options, reader, readerMemory, response))
+                .<StreamReader>thenApply(reader -> {
+                    long offset = reader.offset();
+                    boolean contended = memory.readers().waiting() > 0;
+                    if (contended) {
+                        // The reader has resolved the position. The follower waits for its turn when it reads.
+                        reader.close();
+                        readerMemory.release();
+                    }
+                    return new Follower(
+                            shard, stream, offset, options, contended ? null : reader, readerMemory, response);
+                })
                 .whenComplete((follower, failure) -> {
                     if (failure != null) {
                         readerMemory.close();

@@ -7,6 +7,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +38,25 @@ class MemoryBudgetTest {
         assertThat(world.await(large)).isTrue();
         assertThat(world.await(small)).isTrue();
         assertThat(budget.used()).isEqualTo(90);
+    }
+
+    @Test
+    void alternatesBetweenBriefAndOtherWaiters() {
+        Reservation full = holding(100);
+        Reservation first = budget.newReservation();
+        Reservation second = budget.newReservation();
+        Reservation firstBrief = budget.newReservation();
+        Reservation secondBrief = budget.newReservation();
+        first.reserve(10, LONG, loop);
+        second.reserve(10, LONG, loop);
+        firstBrief.reserveBriefly(10, LONG, loop);
+        secondBrief.reserveBriefly(10, LONG, loop);
+
+        for (Reservation next : List.of(firstBrief, first, secondBrief, second)) {
+            assertThat(next.bytes()).isZero();
+            full.resize(full.bytes() - 10);
+            assertThat(next.bytes()).isEqualTo(10);
+        }
     }
 
     @Test
