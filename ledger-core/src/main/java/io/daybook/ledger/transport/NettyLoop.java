@@ -3,12 +3,12 @@ package io.daybook.ledger.transport;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.TaskLoop;
-import io.daybook.base.exec.Threads;
 import io.daybook.base.time.Clock;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * A {@code Loop} on a Netty event loop. The same thread serves connections, so a request can be handled without a
@@ -25,6 +25,7 @@ final class NettyLoop extends TaskLoop {
     private final SingleThreadIoEventLoop events;
 
     private final Runnable drain = this::drain;
+    private final BooleanSupplier stopping = () -> events().isShuttingDown();
     private final Runnable afterIteration = this::afterIteration;
     private volatile boolean failed;
     // Confined to the loop.
@@ -59,10 +60,7 @@ final class NettyLoop extends TaskLoop {
      * Runs the tasks that are queued now. Tasks that arrive meanwhile run in the next pass, after I/O has been polled.
      */
     private void drain() {
-        runSubmitted();
-        runAfterPass();
-        // A callback may have left the interrupt flag set, which must not affect later tasks.
-        Threads.clearInterrupt();
+        runPassInSlices(events, stopping);
     }
 
     @Override

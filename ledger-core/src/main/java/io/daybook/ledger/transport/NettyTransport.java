@@ -60,6 +60,8 @@ public final class NettyTransport implements Transport {
     private static final int INITIAL_READ_SIZE = 8 << 10;
     // Large enough for several group adds, so that few frames span two reads.
     private static final int READ_SIZE_MAX = 256 << 10;
+    // A client empties its sockets first. Responses would otherwise time out behind the tasks of a busy loop.
+    private static final int CLIENT_READS_PER_POLL = 16;
     private static final int BACKLOG = 1024;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
@@ -279,7 +281,7 @@ public final class NettyTransport implements Transport {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.ALLOCATOR, Buffers.POOL)
-                .option(ChannelOption.RECVBUF_ALLOCATOR, readSizes())
+                .option(ChannelOption.RECVBUF_ALLOCATOR, readSizes().maxMessagesPerRead(CLIENT_READS_PER_POLL))
                 .handler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {

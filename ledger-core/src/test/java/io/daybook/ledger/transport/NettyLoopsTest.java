@@ -12,10 +12,12 @@ import io.daybook.base.seam.Conn;
 import io.daybook.base.seam.ConnHandler;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.Transport;
+import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +26,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -198,5 +202,40 @@ final class NettyLoopsTest extends LoopContract {
     @Test
     void neverBlocks() {
         assertThat(loop().mayBlock()).isFalse();
+    }
+
+    @Test
+    void interruptsLongPassAndKeepsOrderOfTasks() {
+        AtomicLong now = new AtomicLong();
+        Clock clock = new Clock() {
+            @Override
+            public long nanos() {
+                return now.get();
+            }
+
+            @Override
+            public long millis() {
+                return 0;
+            }
+        };
+        List<Integer> order = new ArrayList<>();
+        CompletableFuture<Integer> tasksBeforeTimer = new CompletableFuture<>();
+        CompletableFuture<Void> finished = new CompletableFuture<>();
+        try (NettyLoops slow = NettyLoops.start("slow", 1, clock, (name, failed) -> failure.complete(failed))) {
+            Loop loop = slow.loops().of(0);
+            loop.execute(() -> IntStream.range(0, 1_000)
+                    .forEach(i -> loop.execute(() -> {
+                        now.addAndGet(1_000_000);
+                        order.add(i);
+                        if (i == 0) {
+                            loop.schedule(0, () -> tasksBeforeTimer.complete(order.size()));
+                            loop.execute(() -> finished.complete(null));
+                        }
+                    })));
+
+            await(finished);
+            assertThat(order).hasSize(1_000).isSorted();
+            assertThat(await(tasksBeforeTimer)).isLessThan(1_000);
+        }
     }
 }

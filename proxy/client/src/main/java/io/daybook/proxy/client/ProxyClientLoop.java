@@ -5,7 +5,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.TaskLoop;
 import io.daybook.base.exec.ThreadCpuTime;
-import io.daybook.base.exec.Threads;
 import io.daybook.base.metrics.Timer;
 import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamException;
@@ -18,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +44,7 @@ final class ProxyClientLoop extends TaskLoop {
 
     private final ThreadCpuTime cpuTime = new ThreadCpuTime();
     private final Runnable drain = this::drain;
+    private final BooleanSupplier stopping = () -> events().isShuttingDown();
     private final SingleThreadIoEventLoop events;
     private volatile boolean ended;
 
@@ -181,9 +182,7 @@ final class ProxyClientLoop extends TaskLoop {
     }
 
     private void drain() {
-        runSubmitted();
-        runAfterPass();
-        Threads.clearInterrupt();
+        runPassInSlices(events, stopping);
     }
 
     private void onEnd() {
