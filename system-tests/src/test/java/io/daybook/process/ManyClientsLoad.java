@@ -38,7 +38,12 @@ final class ManyClientsLoad {
 
     public static void main(String[] args) throws IOException {
         try (Daybook daybook = Daybook.connect(args[0])) {
-            new ManyClientsLoad().run(daybook, args[1]);
+            try {
+                new ManyClientsLoad().run(daybook, args[1]);
+            } catch (RuntimeException | Error e) {
+                // Closing the connection would fail the readers, and hide this exception.
+                fail(e);
+            }
         }
         System.out.println("done");
     }
@@ -51,16 +56,18 @@ final class ManyClientsLoad {
             }
             writer.flush();
         }
-        Namespace namespace = daybook.async();
+        Namespace namespace = daybook.namespace();
         List<StreamWriter> writers = IntStream.range(0, CLIENTS)
                 .mapToObj(i -> namespace
                         .create(prefix + "-" + i)
-                        .join()
-                        .openWriter(WriterOptions.DEFAULT)
-                        .join())
+                        .thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)))
+                .toList()
+                .stream()
+                .map(CompletableFuture::join)
                 .toList();
         for (int i = 0; i < CLIENTS; i++) {
-            read(namespace.openReader(prefix).join(), CLIENTS + i);
+            int index = CLIENTS + i;
+            later(namespace.openReader(prefix), reader -> read(reader, index));
         }
         for (int i = 0; i < CLIENTS; i++) {
             write(writers.get(i), i);

@@ -1,5 +1,6 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.stream.Gap;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 final class ReadAhead {
     private static final int QUARTERS = 4;
 
+    // A slow read is also sent to the other replicas, and each of them responds.
+    private static final int RESPONSES_PER_FETCH = 3;
+
     private final ReaderConfig config;
     private final Loop loop;
     private final Listener listener;
@@ -37,6 +41,9 @@ final class ReadAhead {
 
     private @Nullable SegmentCursor cursor;
     private boolean fetching;
+    // The memory that is reserved for the fetch in flight. Without it, many readers would all plan with the same
+    // memory.
+    private long reservedBytes;
     private final ArrayDeque<Fetched> batches = new ArrayDeque<>();
 
     // The size of the last fetched batch, as an estimate for the next.
@@ -134,7 +141,7 @@ final class ReadAhead {
     void closeCursor() {
         SegmentCursor old = cursor;
         cursor = null;
-        fetching = false;
+        endFetch();
         if (old != null) {
             old.close();
         }
@@ -162,6 +169,8 @@ final class ReadAhead {
             return;
         }
         fetching = true;
+        reservedBytes = from.isAtTail() ? 0 : RESPONSES_PER_FETCH * fetchBytes;
+        updateAccount();
         long entry = from.nextEntry();
         Futures.whenDone(from.fetch(fetchEntries, fetchBytes, config.pollTimeout()), loop, (chunk, failure) -> {
             if (from != cursor) {
@@ -171,7 +180,7 @@ final class ReadAhead {
                 }
                 return;
             }
-            fetching = false;
+            endFetch();
             if (chunk == null) {
                 closeCursor();
                 listener.onFailed(from, failure == null ? new IllegalStateException() : failure);
@@ -180,6 +189,8 @@ final class ReadAhead {
             for (RecordBatch batch : chunk.batches()) {
                 if (batch.header().baseOffset() > position) {
                     // The cursor has skipped unreadable entries.
+                    Check.state(
+                            skipped.contains(chunk.missing()), "the records from offset %s on were skipped", position);
                     skip(batch.header().baseOffset(), chunk.missing());
                 }
                 batches.add(new Fetched(batch, from, entry));
@@ -224,6 +235,16 @@ final class ReadAhead {
         metrics.ahead.add(delta);
     }
 
+    private void endFetch() {
+        fetching = false;
+        reservedBytes = 0;
+        updateAccount();
+    }
+
+    private void updateAccount() {
+        account.set(heldBytes() + reservedBytes);
+    }
+
     private long heldBytes() {
         return bufferedBytes + decodedBytes + pageBytes;
     }
@@ -251,7 +272,7 @@ final class ReadAhead {
             }
             discardFrom(taken < records.size() ? records.get(records.size() - 1).offset() + 1 : offset);
         }
-        account.set(heldBytes());
+        updateAccount();
     }
 
     private void discardFrom(long from) {

@@ -231,6 +231,11 @@ final class SegmentCursor implements AutoCloseable {
         reader.close();
     }
 
+    /** Returns whether the next fetch has to wait for a new entry. */
+    boolean isAtTail() {
+        return nextEntry > lastEntry();
+    }
+
     private long lastEntry() {
         return segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
     }

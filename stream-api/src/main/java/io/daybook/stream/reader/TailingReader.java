@@ -63,6 +63,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private @Nullable PositionToken hint;
     // The segment that is being opened or read.
     private @Nullable SegmentInfo currentSegment;
+    // The number of the latest attempt to open a segment. Two attempts for one segment can differ in their offsets.
+    private int openAttempts;
     private long backoffNanos = MIN_BACKOFF_NANOS;
     // The last time that the reader fetched a batch or found nothing to fetch.
     private long progressNanos;
@@ -373,6 +375,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
 
     private void open(SegmentInfo segment, long position) {
         currentSegment = segment;
+        int attempt = ++openAttempts;
         PositionToken token = hint;
         long entryHint = token != null && token.segment() == segment.seq() ? token.entry() : -1;
         hint = null;
@@ -387,7 +390,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                         options.skipped()),
                 loop,
                 (cursor, failed) -> {
-                    if (currentSegment != segment) {
+                    if (currentSegment == null || attempt != openAttempts) {
                         // The reader abandoned this segment while it was being opened.
                         if (cursor != null) {
                             cursor.close();
