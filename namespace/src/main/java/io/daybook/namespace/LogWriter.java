@@ -82,7 +82,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the append fails; its outcome says whether the records may have been stored
      */
     public AppendResult append(List<LogRecord> records, AppendOptions options) {
-        return call(() -> writer.append(records, options.withMayWait(true)));
+        return call(() -> writer.append(records, options.withMayWait(true), true));
     }
 
     /**

@@ -132,11 +132,16 @@ final class RecoveringWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions appendOptions) {
+        return append(records, appendOptions, false);
+    }
+
+    /** @param blocking whether the caller waits for the result, and so can wait for memory as well */
+    CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions appendOptions, boolean blocking) {
         Objects.requireNonNull(appendOptions, "the append options must not be null");
         Append append = new Append(ImmutableRecords.copyOf(records), appendOptions);
         StreamException rejection = null;
         boolean waited = false;
-        if (options.ordered() && (state != State.ACTIVE || !account.hasSpace())) {
+        if (options.ordered() ? state != State.ACTIVE || !account.hasSpace() : blocking && !account.admits(true)) {
             try {
                 waited = OrderedMode.awaitSpace(writable(), closeRequested);
                 if (closeRequested.isDone()) {
@@ -146,7 +151,11 @@ final class RecoveringWriter implements StreamWriter {
                 rejection = e;
             }
         }
-        if (rejection == null && !waited && !account.admits(appendOptions.mayWait()) && !ended.isDone()) {
+        if (rejection == null
+                && !waited
+                && !account.admits(appendOptions.mayWait())
+                && !account.usePermit()
+                && !ended.isDone()) {
             rejection = new StreamException.Throttled(
                     "an append to stream %s was refused: the queues of this client are full, at a quarter of the heap; wait for writable() before each append"
                             .formatted(stream.name()));
@@ -161,13 +170,17 @@ final class RecoveringWriter implements StreamWriter {
     @Override
     public CompletableFuture<Void> writable() {
         if (account.hasSpace() || ended.isDone()) {
+            account.grantPermit();
             return queueWritable();
         }
         CompletableFuture<Void> space = account.whenSpace();
         if (ended.isDone()) {
             account.wake();
         }
-        return space.thenCompose(done -> queueWritable());
+        return space.thenCompose(done -> {
+            account.grantPermit();
+            return queueWritable();
+        });
     }
 
     private CompletableFuture<Void> queueWritable() {
@@ -509,8 +522,7 @@ final class RecoveringWriter implements StreamWriter {
                         state = State.RESENDING;
                         inFlight++;
                     }
-                    // Only an attempt that has waited for a timeout is repeated, so that failures cannot form a busy
-                    // loop.
+                    // Only Unavailable takes time to arrive, so repeating any other failure would be a busy loop.
                     watch(delegate, failure == null || Futures.cause(failure) instanceof StreamException.Unavailable);
                     sendBacklog();
                 });

@@ -74,6 +74,8 @@ record NamedStream(
         StreamId id,
         OptionalLong nameVersion)
         implements LogStream {
+    private static final Duration RESUME_BACKOFF = Duration.ofSeconds(1);
+
     private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff FENCE_BACKOFF = Backoff.fixed(Duration.ofMillis(200));
@@ -105,7 +107,20 @@ record NamedStream(
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
         Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
-        return lifecycle.call(result -> newWriter(options, claim), StreamWriter::close);
+        return lifecycle.call(
+                result -> claim.kind() == WriterClaim.Kind.RESUME
+                        ? resumeWriter(options, claim)
+                        : newWriter(options, claim),
+                StreamWriter::close);
+    }
+
+    /** An attempt to resume is repeated as soon as it has failed with Unavailable, so that failure is delayed. */
+    private CompletableFuture<StreamWriter> resumeWriter(WriterOptions options, WriterClaim claim) {
+        Promise<Void> backoff = Async.delay(loop(), RESUME_BACKOFF);
+        return newWriter(options, claim)
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Unavailable
+                        ? backoff.thenCompose(elapsed -> CompletableFuture.<StreamWriter>failedFuture(failure))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     @Override

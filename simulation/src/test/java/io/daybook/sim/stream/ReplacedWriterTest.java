@@ -9,11 +9,14 @@ import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.RestoreMutations;
+import io.daybook.stream.metadata.StreamMetadataFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -106,6 +109,33 @@ class ReplacedWriterTest {
     }
 
     @Test
+    void failsSealThatIsAborted() {
+        world.sim.metadata().outage(true);
+        CompletableFuture<Void> sealed = writer.seal();
+        world.sim.runFor(Duration.ofSeconds(1));
+
+        writer.abort();
+
+        assertFails(sealed, StreamException.Closed.class);
+    }
+
+    @Test
+    void backsOffWhileRestoredStreamIsHeld() {
+        Namespace direct = world.process("direct");
+        LogStream stream = world.await(direct.open("s"));
+        world.rewrite(
+                stream.id(),
+                metadata -> StreamMetadataFormat.decode(RestoreMutations.hold(StreamMetadataFormat.encode(metadata))));
+        CompletableFuture<StreamWriter> resumed =
+                stream.openWriter(WriterOptions.DEFAULT, WriterClaim.resume(writer.epoch()));
+
+        world.sim.runFor(Duration.ofMillis(900));
+
+        assertThat(resumed).isNotDone();
+        assertFails(resumed, StreamException.Unavailable.class);
+    }
+
+    @Test
     void endsRollAndSealWithoutMetadataStore() {
         world.sim.metadata().outage(true);
 
@@ -132,7 +162,7 @@ class ReplacedWriterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void resumesAfterProxyHasOwnedStreamOnlyIfItAppendedNothing(boolean appends) {
+    void takesStreamBackFromProxyOnlyIfItAppendedNothing(boolean appends) {
         cutOff();
         world.sim.runFor(LONGER_THAN_ALL_TIMEOUTS);
         StreamWriter proxy =
@@ -141,8 +171,9 @@ class ReplacedWriterTest {
         if (appends) {
             world.await(proxy.append(LogRecord.of("b")));
         }
-        world.await(proxy.close());
-
+        if (appends) {
+            world.await(proxy.close());
+        }
         reconnect();
         world.sim.runFor(Duration.ofMinutes(1));
 

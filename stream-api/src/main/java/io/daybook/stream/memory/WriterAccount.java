@@ -4,6 +4,7 @@ import io.daybook.base.exec.LoopFuture;
 import io.daybook.stream.LogRecord;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ public final class WriterAccount {
 
     private final ClientMemory memory;
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicBoolean permit = new AtomicBoolean();
     private final AtomicReference<@Nullable CompletableFuture<Void>> waiter = new AtomicReference<>();
 
     WriterAccount(ClientMemory memory) {
@@ -42,13 +44,26 @@ public final class WriterAccount {
 
     /**
      * Returns whether to accept an append whose caller does not wait for space. The limit is higher than that of
-     * {@link #hasSpace}, because other writers can take the space that {@link #whenSpace} has reported.
+     * {@link #hasSpace}, and a writer can always hold one append.
      *
      * @param mayWait whether the append may wait in the writer's queue, and need not respect the writer's share
      */
     public boolean admits(boolean mayWait) {
         long free = memory.freeForWriters();
-        return mayWait ? free + memory.bytesMax() / 2 > 0 : bytes.get() < free + memory.bytesMax() / 4;
+        long held = bytes.get();
+        return held == 0 || (mayWait ? free + memory.bytesMax() / 2 > 0 : held < free + memory.bytesMax() / 4);
+    }
+
+    /** Allows one append beyond the limit. Other writers can take the space that was reported to this one. */
+    public void grantPermit() {
+        if (!permit.get()) {
+            permit.set(true);
+        }
+    }
+
+    /** Returns whether {@link #grantPermit} has been called since this method last returned true. */
+    public boolean usePermit() {
+        return permit.getAndSet(false);
     }
 
     /** Returns a future that completes when this writer {@linkplain #hasSpace has space}, or after {@link #wake}. */

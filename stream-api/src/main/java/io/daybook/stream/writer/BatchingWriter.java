@@ -76,6 +76,7 @@ final class BatchingWriter implements StreamWriter {
     private boolean closing;
     // Whether the close in progress also seals the stream.
     private boolean sealing;
+    private boolean aborted;
 
     // Whether the chain has been told to close.
     private boolean chainClosing;
@@ -365,6 +366,12 @@ final class BatchingWriter implements StreamWriter {
             if (!sealing && cause != null) {
                 throw OrderedMode.stopped("seal", env.name(), cause);
             }
+            if (aborted) {
+                throw new StreamException.Closed(
+                        Outcome.UNKNOWN,
+                        "the writer of stream %s was aborted during the seal; describe the stream to see whether it is sealed"
+                                .formatted(env.name()));
+            }
         });
     }
 
@@ -395,6 +402,7 @@ final class BatchingWriter implements StreamWriter {
         rejectNewRequests(failureFactory);
         post(() -> {
             drain();
+            aborted = !closed.isDone();
             chain.end(failureFactory, null, true);
         });
     }
@@ -642,7 +650,7 @@ final class BatchingWriter implements StreamWriter {
                 && request.count > 0
                 && env.config().fenceRequired()) {
             return new StreamException.Invalid(
-                    "stream %s requires a fence on every append; set one with AppendOptions.withFence"
+                    "stream %s requires a fence on every append; set one with AppendOptions.withFence, or with the parameter 'fence' over HTTP and gRPC"
                             .formatted(env.name()));
         }
         long expected = request.options.expectedOffset();

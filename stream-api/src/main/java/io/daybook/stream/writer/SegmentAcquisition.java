@@ -134,13 +134,19 @@ final class SegmentAcquisition {
             }
             if (refusal != null) {
                 fail(refusal);
-            } else if (owner == null
-                    || (options.mode() == WriterOptions.Mode.TAKE_OVER && role.kind() != WriterClaim.Kind.RESUME)) {
+            } else if (owner == null || displacesOwner(metadata)) {
                 claim(metadata);
             } else {
                 checkOwner(metadata, owner);
             }
         });
+    }
+
+    /** A leader that returns takes the stream only from a proxy that has not appended, which may never become idle. */
+    private boolean displacesOwner(StreamMetadata metadata) {
+        return role.kind() == WriterClaim.Kind.RESUME
+                ? Leadership.hasAbsentLeader(metadata)
+                : options.mode() == WriterOptions.Mode.TAKE_OVER;
     }
 
     /** The claim checks the same conditions when it is written. */

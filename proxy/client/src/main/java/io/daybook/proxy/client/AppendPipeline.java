@@ -429,6 +429,13 @@ final class AppendPipeline {
         }
         if (failure instanceof StreamException.Invalid) {
             waiting.stopCombiningSequences();
+            if (inDoubt == 0 && inFlight.stream().allMatch(later -> later.sequence() == WaitingAppends.NO_SEQUENCE)) {
+                // A proxy of an earlier release would reject each half too, and each rejection ends a session.
+                inFlight.descendingIterator().forEachRemaining(later -> waiting.putBack(later.parts()));
+                inFlight.clear();
+                waiting.putBack(batch.parts());
+                return true;
+            }
         } else if (failure instanceof StreamException.TooLarge) {
             waiting.useSmallBatches();
         }

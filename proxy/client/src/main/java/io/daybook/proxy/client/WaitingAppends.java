@@ -61,6 +61,9 @@ final class WaitingAppends {
     private @Nullable ProducerSequence nextUnstored;
     private boolean repeating;
 
+    // The number after the highest one that has been sent for the latest named producer.
+    private @Nullable ProducerSequence nextUnsent;
+
     WaitingAppends(StreamConfig stream, DataSize targetBatchSize, ProxiedRequest identity) {
         this.identity = identity;
         this.codec = stream.codec();
@@ -97,6 +100,11 @@ final class WaitingAppends {
             return message.hasEncoded() || message.getGroup().hasEncoded();
         }
 
+        /** Returns whether the stream can have stored the parts only together. */
+        boolean isWhole() {
+            return message.getGroup().getWhole();
+        }
+
         /** Returns whether the request combines several sequence numbers of the application. */
         boolean combinesSequences() {
             return sequence == NO_SEQUENCE && parts.size() > 1;
@@ -127,10 +135,16 @@ final class WaitingAppends {
      * last eight runs of equally sized appends. They suffice to resend one request with appends of different sizes, but no more.
      */
     boolean sendsOneAtATime() {
-        return sizesVary
-                && combinesSequences
+        return sizesVary && combinesSequences && isNew(appends.element());
+    }
+
+    /** Returns whether no earlier request can have stored {@code append}. */
+    private boolean isNew(Append append) {
+        return !repeating
                 && nextUnstored != null
-                && isNumberedFrom(appends.element(), nextUnstored);
+                && isNumberedFrom(append, nextUnstored)
+                && nextUnsent != null
+                && isNumberedFrom(append, nextUnsent);
     }
 
     private static boolean isNumberedFrom(Append append, ProducerSequence first) {
@@ -147,7 +161,7 @@ final class WaitingAppends {
                 batch.parts().get(batch.parts().size() - 1).options().producer();
         if (last != null) {
             nextUnstored = last.next();
-            repeating = duplicate && !batch.message().getGroup().getWhole();
+            repeating = duplicate && !batch.isWhole();
         }
     }
 
@@ -168,6 +182,7 @@ final class WaitingAppends {
      */
     Batch nextBatch(long nowNanos) {
         boolean mixesSizes = sendsOneAtATime();
+        boolean whole = isNew(appends.element());
         Append last = appends.remove();
         List<Append> parts = new ArrayList<>();
         parts.add(last);
@@ -189,7 +204,23 @@ final class WaitingAppends {
             size += last.bytes();
         }
         bytes -= size;
-        return batchOf(parts, named ? NO_SEQUENCE : nextSequence++, nowNanos);
+        noteSent(last);
+        return batchOf(parts, named ? NO_SEQUENCE : nextSequence++, whole, nowNanos);
+    }
+
+    private void noteSent(Append append) {
+        ProducerSequence sent = append.options().producer();
+        ProducerSequence known = nextUnsent;
+        if (sent == null) {
+            return;
+        }
+        boolean sameProducer = known != null && known.producer() == sent.producer() && known.epoch() == sent.epoch();
+        if (!sameProducer) {
+            nextUnstored = null;
+        }
+        if (known == null || !sameProducer || sent.sequence() >= known.sequence()) {
+            nextUnsent = sent.next();
+        }
     }
 
     /** Returns whether the conditions of {@code next} hold if {@code previous} is stored directly before it. */
@@ -206,7 +237,7 @@ final class WaitingAppends {
                 && isNumberedAfter(next, previous);
     }
 
-    private Batch batchOf(List<Append> parts, long sequence, long createdNanos) {
+    private Batch batchOf(List<Append> parts, long sequence, boolean whole, long createdNanos) {
         List<LogRecord> records = new ArrayList<>();
         long size = 0;
         for (Append part : parts) {
@@ -217,7 +248,7 @@ final class WaitingAppends {
         if (sequence != NO_SEQUENCE) {
             options = options.withProducer(new ProducerSequence(producer, 0, sequence));
         } else if (parts.size() > 1) {
-            boolean whole = !repeating && nextUnstored != null && isNumberedFrom(parts.get(0), nextUnstored);
+
             options = options.withProxied(identity.combining(
                     parts.stream().map(part -> part.records().size()).toList(), whole));
         }
@@ -229,7 +260,7 @@ final class WaitingAppends {
 
     /** Returns a request with the parts {@code from} to {@code to} - 1 of one for which the application has named a producer. */
     Batch slice(Batch batch, int from, int to) {
-        return batchOf(batch.parts().subList(from, to), NO_SEQUENCE, batch.createdNanos());
+        return batchOf(batch.parts().subList(from, to), NO_SEQUENCE, batch.isWhole(), batch.createdNanos());
     }
 
     /** Sends the appends of a named producer separately from now on. Used when the proxy is too old to accept them together. */
@@ -258,7 +289,7 @@ final class WaitingAppends {
      */
     Batch withoutEncoding(Batch batch) {
         encodes = false;
-        return batchOf(batch.parts(), batch.sequence(), batch.createdNanos());
+        return batchOf(batch.parts(), batch.sequence(), batch.isWhole(), batch.createdNanos());
     }
 
     /** Puts {@code unsent} back at the front of the queue. */

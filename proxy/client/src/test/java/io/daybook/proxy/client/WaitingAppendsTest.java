@@ -7,6 +7,7 @@ import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.proxy.client.WaitingAppends.Batch;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
 import java.util.List;
@@ -40,5 +41,24 @@ class WaitingAppendsTest {
             parts += request.parts().size();
         }
         assertThat(appends.isEmpty()).isTrue();
+    }
+
+    @Test
+    void marksOnlyAppendsThatWereNeverSentAsWhole() {
+        WaitingAppends appends = new WaitingAppends(StreamConfig.DEFAULT, DataSize.kibibytes(128), ProxiedRequest.NONE);
+        appends.onStored(send(appends, 0, 5), false);
+
+        assertThat(send(appends, 5, 10).isWhole()).isTrue();
+        assertThat(send(appends, 10, 13).isWhole()).isTrue();
+        assertThat(send(appends, 5, 13).isWhole()).isFalse();
+        assertThat(send(appends, 13, 20).isWhole()).isTrue();
+    }
+
+    private static Batch send(WaitingAppends appends, int from, int to) {
+        for (int sequence = from; sequence < to; sequence++) {
+            AppendOptions options = AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, sequence));
+            appends.add(new Append(List.of(LogRecord.of("a")), options, 17, false, new CompletableFuture<>()));
+        }
+        return appends.nextBatch(0);
     }
 }

@@ -9,6 +9,7 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.record.EncodedRecords;
@@ -119,7 +120,9 @@ final class OrderedAppends implements Appends {
                     && isUnconditional()
                     && before.isUnconditional()
                     && options.fence() == before.options.fence()
-                    && options.proxied().equals(before.options.proxied());
+                    && options.proxied().equals(before.options.proxied())
+                    // A writer that is no leader is rejected only while the stream has a newer leader.
+                    && (options.proxied().leader() || options.proxied().writerEpoch() == ProxiedRequest.NO_WRITER);
         }
     }
 
