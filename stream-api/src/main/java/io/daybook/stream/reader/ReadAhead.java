@@ -149,6 +149,11 @@ final class ReadAhead {
 
     /** Starts a fetch if enough of the buffer is free. */
     void fill() {
+        startFetch();
+        updateAccount();
+    }
+
+    private void startFetch() {
         SegmentCursor from = cursor;
         paused = false;
         if (from == null || fetching) {
@@ -170,7 +175,6 @@ final class ReadAhead {
         }
         fetching = true;
         reservedBytes = from.isAtTail() ? 0 : RESPONSES_PER_FETCH * fetchBytes;
-        updateAccount();
         long entry = from.nextEntry();
         Futures.whenDone(from.fetch(fetchEntries, fetchBytes, config.pollTimeout()), loop, (chunk, failure) -> {
             if (from != cursor) {
@@ -238,9 +242,9 @@ final class ReadAhead {
     private void endFetch() {
         fetching = false;
         reservedBytes = 0;
-        updateAccount();
     }
 
+    /** Must be the last step of a change, because freed memory runs callbacks of writers, which may close the reader. */
     private void updateAccount() {
         account.set(heldBytes() + reservedBytes);
     }

@@ -268,7 +268,7 @@ final class SegmentCursor implements AutoCloseable {
             chunk.completeExceptionally(invalid);
         } else {
             // Deliver the valid batches first. The next fetch reads the invalid one again and fails.
-            chunk.complete(new Chunk(batches, false));
+            chunk.complete(new Chunk(batches, false, reason));
         }
     }
 

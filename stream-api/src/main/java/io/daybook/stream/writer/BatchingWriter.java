@@ -402,7 +402,7 @@ final class BatchingWriter implements StreamWriter {
         rejectNewRequests(failureFactory);
         post(() -> {
             drain();
-            aborted = !closed.isDone();
+            aborted |= !closed.isDone();
             chain.end(failureFactory, null, true);
         });
     }
