@@ -139,6 +139,20 @@ class FollowerMemoryTest {
     }
 
     @Test
+    void endsTheTurnOfAnIdleFollowerAfterATimeSlice() {
+        append(2);
+        List<CompletableFuture<Records>> reads = Stream.generate(
+                        () -> tails.follow(stream, 0, ReaderOptions.DEFAULT, response())
+                                .next(1, 1, LONG_WAIT))
+                .limit(10)
+                .toList();
+
+        world.sim.runFor(Duration.ofSeconds(2));
+
+        assertThat(reads).allMatch(CompletableFuture::isDone);
+    }
+
+    @Test
     void endsWaitingReadImmediatelyOnClose() {
         StreamReader leaving = follow(StartPosition.tail(), response());
         CompletableFuture<Records> left = leaving.next(1, 1, LONG_WAIT);

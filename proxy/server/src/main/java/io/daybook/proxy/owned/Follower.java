@@ -338,16 +338,21 @@ final class Follower implements StreamReader {
         lastUsedNanos = loop.clock().nanos();
         if (!idleCheckScheduled && privateReader != null) {
             idleCheckScheduled = true;
-            loop.schedule(IDLE_TIMEOUT_NANOS, this::checkIdle);
+            loop.schedule(idleTimeoutNanos(), this::checkIdle);
         }
     }
 
+    /** While other followers wait for reader memory, an idle one may keep it only for a time slice. */
+    private long idleTimeoutNanos() {
+        return readerMemory.budget().waiting() > 0 ? TIME_SLICE_NANOS : IDLE_TIMEOUT_NANOS;
+    }
+
     private void checkIdle() {
-        long left = lastUsedNanos + IDLE_TIMEOUT_NANOS - loop.clock().nanos();
+        long left = lastUsedNanos + idleTimeoutNanos() - loop.clock().nanos();
         if (privateReader == null) {
             idleCheckScheduled = false;
         } else if (busy || left > 0) {
-            loop.schedule(busy ? IDLE_TIMEOUT_NANOS : left, this::checkIdle);
+            loop.schedule(busy ? idleTimeoutNanos() : left, this::checkIdle);
         } else {
             idleCheckScheduled = false;
             closeReader();
