@@ -18,13 +18,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ClientMemoryProcessTest {
     private static final int PAUSE_SECONDS = 4;
 
+    // The lower of the two limits decides how many followers of a backlog the proxy serves at a time.
+    private static final Map<String, String> SERVER_MEMORY =
+            Map.of(DaybookProcess.HEAP, "2g", DaybookProcess.DIRECT_MEMORY, "2g");
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void runsThousandReadersAndWritersInSmallHeap(boolean proxied, @TempDir Path directory) throws Exception {
         List<String> arguments = DaybookProcess.devOnFreePorts(
                 "--data", directory.resolve("data").toString());
-        try (DaybookProcess dev =
-                DaybookProcess.start(directory.resolve("dev.log"), Map.of(DaybookProcess.HEAP, "2g"), arguments)) {
+        try (DaybookProcess dev = DaybookProcess.start(directory.resolve("dev.log"), SERVER_MEMORY, arguments)) {
             String ready = dev.awaitReady();
             String uri = proxied
                     ? ready.replaceAll(".* http=(\\S+).*", "daybook://$1")

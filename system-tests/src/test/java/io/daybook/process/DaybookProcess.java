@@ -17,6 +17,9 @@ final class DaybookProcess implements AutoCloseable {
     /** The environment variable that sets the process's heap size. The default is 256 MiB. */
     static final String HEAP = "TEST_HEAP";
 
+    /** The environment variable that sets the process's limit for direct memory. The default is 256 MiB. */
+    static final String DIRECT_MEMORY = "TEST_DIRECT_MEMORY";
+
     private final Process process;
     private final BufferedReader out;
     private final Path errors;
@@ -118,7 +121,7 @@ final class DaybookProcess implements AutoCloseable {
         List<String> java = new ArrayList<>(command);
         java.addAll(List.of(
                 "-Xmx" + environment.getOrDefault(HEAP, "256m"),
-                "-XX:MaxDirectMemorySize=256m",
+                "-XX:MaxDirectMemorySize=" + environment.getOrDefault(DIRECT_MEMORY, "256m"),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),

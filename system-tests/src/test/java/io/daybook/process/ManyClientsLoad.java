@@ -80,8 +80,8 @@ final class ManyClientsLoad {
         stopping = true;
         writers.stream().map(StreamWriter::flush).toList().forEach(CompletableFuture::join);
         application.shutdown();
+        writers.stream().map(StreamWriter::close).toList().forEach(CompletableFuture::join);
         for (int i = 0; i < CLIENTS; i++) {
-            writers.get(i).close().join();
             if (writers.get(i).committedTail() != progress.get(i)) {
                 fail(new AssertionError(
                         "stream %d has %d records".formatted(i, writers.get(i).committedTail())));

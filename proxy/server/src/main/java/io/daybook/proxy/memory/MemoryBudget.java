@@ -8,17 +8,19 @@ import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
  *
- * <p>Waiting reservations are served in arrival order. Brief ones have their own queue, and the two queues take turns.
+ * <p>Waiting reservations are served in arrival order, and keep their place if they try again after a timeout. Brief ones have their own queue, and the two queues take turns.
  * A reservation that is larger than half of the capacity is
  * granted as soon as half of the capacity is free, so that a record of any size can be served. The budget can then
  * exceed its capacity until that reservation is released.
@@ -35,6 +37,8 @@ public final class MemoryBudget {
     public static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long STALL_CHECK_NANOS = 1_000_000_000;
+    private static final Comparator<Reservation> ARRIVAL_ORDER =
+            Comparator.comparingLong(reservation -> reservation.arrival);
 
     private final String name;
     private final long capacity;
@@ -42,8 +46,9 @@ public final class MemoryBudget {
     private final AtomicLong rejections = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
 
-    private final Map<Reservation, Waiter> waiters = new LinkedHashMap<>();
-    private final Map<Reservation, Waiter> briefWaiters = new LinkedHashMap<>();
+    private final Map<Reservation, Waiter> waiters = new TreeMap<>(ARRIVAL_ORDER);
+    private final Map<Reservation, Waiter> briefWaiters = new TreeMap<>(ARRIVAL_ORDER);
+    private long lastArrival;
     private boolean briefWaitersTurn = true;
     // The reservations that are waiting for their client, ordered by the time of their last progress.
     private final Map<Reservation, Transfer> transfers = new LinkedHashMap<>();
@@ -113,9 +118,11 @@ public final class MemoryBudget {
                 if (!fits(first.getKey(), first.getValue().bytes())) {
                     break;
                 }
-                first.getKey().hold(first.getValue().bytes());
+                Reservation served = first.getKey();
+                served.hold(first.getValue().bytes());
                 granted.add(first.getValue());
                 queue.remove();
+                served.arrival = 0;
                 briefWaitersTurn = !brief;
             }
         }
@@ -143,6 +150,11 @@ public final class MemoryBudget {
     /** The part of a budget that one request holds. Once closed, a reservation stays empty. Thread-safe. */
     public final class Reservation implements AutoCloseable {
         private long held;
+
+        // The place in the queue, or 0. It outlasts a timeout: if everyone had to queue again, some would never be
+        // served.
+        private long arrival;
+
         private boolean closed;
 
         private Reservation() {}
@@ -228,6 +240,7 @@ public final class MemoryBudget {
                 if (closed) {
                     return CompletableFuture.completedFuture(false);
                 }
+                arrival = arrival == 0 ? ++lastArrival : arrival;
                 queue.put(this, waiter);
             }
             grantWaiters();

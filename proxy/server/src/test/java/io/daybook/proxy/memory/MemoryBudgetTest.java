@@ -60,6 +60,19 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void keepsThePlaceOfAWaiterThatTriesAgain() {
+        Reservation full = holding(100);
+        Reservation first = budget.newReservation();
+        assertThat(world.await(first.reserve(10, Duration.ofSeconds(1), loop))).isFalse();
+        budget.newReservation().reserve(10, LONG, loop);
+        first.reserve(10, LONG, loop);
+
+        full.resize(90);
+
+        assertThat(first.bytes()).isEqualTo(10);
+    }
+
+    @Test
     void removesWaiterOnTimeoutOrClose() {
         holding(90);
         Reservation closed = budget.newReservation();
