@@ -32,6 +32,7 @@ class LogWriterTest {
                     "the append waits or has ended",
                     () -> appender.getState() == Thread.State.WAITING || result.isDone());
             assertThat(result).isNotDone();
+            assertThat(memory.usedBytes()).as("the append was not admitted").isEqualTo(2 * memory.bytesMax());
 
             account.release(2 * memory.bytesMax());
 

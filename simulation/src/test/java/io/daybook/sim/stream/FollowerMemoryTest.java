@@ -149,7 +149,10 @@ class FollowerMemoryTest {
 
         world.sim.runFor(Duration.ofSeconds(2));
 
-        assertThat(reads).allMatch(CompletableFuture::isDone);
+        assertThat(reads)
+                .allSatisfy(read -> assertThat(read.getNow(Records.NONE))
+                        .extracting(ReadRecord::offset)
+                        .containsExactly(0L));
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -26,6 +27,22 @@ class ReaderMemoryTest {
 
     static LongStream seeds() {
         return LongStream.range(320, 350);
+    }
+
+    @Test
+    void releasesTheMemoryOfAFailedFetch() {
+        StreamWorld world = new StreamWorld(1);
+        Namespace namespace = world.process("a");
+        world.await(namespace.create("s"));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of(new byte[500])));
+        world.await(writer.roll());
+        world.ledgers.lose(world.ledgers.ids().get(0), 1);
+
+        world.await(namespace.openReader("s"));
+        world.sim.runFor(Duration.ofSeconds(5));
+
+        assertThat(namespace.memory().usedBytes()).isZero();
     }
 
     @ParameterizedTest

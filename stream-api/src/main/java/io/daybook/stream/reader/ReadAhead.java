@@ -188,6 +188,7 @@ final class ReadAhead {
             if (chunk == null) {
                 closeCursor();
                 listener.onFailed(from, failure == null ? new IllegalStateException() : failure);
+                updateAccount();
                 return;
             }
             for (RecordBatch batch : chunk.batches()) {
@@ -217,6 +218,7 @@ final class ReadAhead {
             if (chunk.ended()) {
                 closeCursor();
                 listener.onEnded(from);
+                updateAccount();
             } else {
                 fill();
             }
@@ -244,7 +246,7 @@ final class ReadAhead {
         reservedBytes = 0;
     }
 
-    /** Must be the last step of a change, because freed memory runs callbacks of writers, which may close the reader. */
+    /** Must be the last step of a change: freed memory runs callbacks of writers, which may close the reader. */
     private void updateAccount() {
         account.set(heldBytes() + reservedBytes);
     }
@@ -423,7 +425,7 @@ final class ReadAhead {
                     return false;
                 }
                 decodeFailure = invalid;
-                close();
+                release();
                 return false;
             }
             if (!records.isEmpty()) {
@@ -474,12 +476,16 @@ final class ReadAhead {
 
     /** Closes the cursor and releases all buffered batches. */
     void close() {
+        release();
+        account.set(0);
+    }
+
+    private void release() {
         closeCursor();
         releaseBatches();
         putBack.clear();
         gaps.clear();
         clearDecoded();
         pageBytes = 0;
-        account.set(0);
     }
 }

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
  *
- * <p>Waiting reservations are served in arrival order, and keep their place if they try again after a timeout. Brief ones have their own queue, and the two queues take turns.
- * A reservation that is larger than half of the capacity is
+ * <p>Waiting reservations are served in arrival order, and keep their place if they try again after a timeout. Brief
+ * ones have their own queue, and the two queues take turns. A reservation that is larger than half of the capacity is
  * granted as soon as half of the capacity is free, so that a record of any size can be served. The budget can then
  * exceed its capacity until that reservation is released.
  *
@@ -189,6 +189,7 @@ public final class MemoryBudget {
                 granted = !closed && (!grows || (waiting() == 0 && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
                 if (granted) {
                     hold(bytes);
+                    arrival = grows ? 0 : arrival;
                 }
             }
             if (!grows) {

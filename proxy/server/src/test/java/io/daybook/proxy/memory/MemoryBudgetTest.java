@@ -73,6 +73,24 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void forgetsThePlaceOfAWaiterThatWasServedWithoutWaiting() {
+        Reservation full = holding(100);
+        Reservation former = budget.newReservation();
+        assertThat(world.await(former.reserve(10, Duration.ofSeconds(1), loop))).isFalse();
+        full.resize(50);
+        assertThat(former.tryResize(10)).isTrue();
+        former.resize(0);
+        full.resize(100);
+        Reservation next = budget.newReservation();
+        next.reserve(10, LONG, loop);
+        former.reserve(10, LONG, loop);
+
+        full.resize(90);
+
+        assertThat(next.bytes()).isEqualTo(10);
+    }
+
+    @Test
     void removesWaiterOnTimeoutOrClose() {
         holding(90);
         Reservation closed = budget.newReservation();
