@@ -26,7 +26,9 @@ class LogWriterTest {
             // This stands for the pending appends of other threads.
             account.add(2 * memory.bytesMax());
             CompletableFuture<AppendResult> result = new CompletableFuture<>();
-            Thread appender = new Thread(() -> result.completeAsync(() -> writer.append("a"), Runnable::run));
+            // The account reports in units of 4 KiB, so a smaller record would not show.
+            String record = "a".repeat(8_192);
+            Thread appender = new Thread(() -> result.completeAsync(() -> writer.append(record), Runnable::run));
             appender.start();
             Awaiting.until(
                     "the append waits or has ended",
