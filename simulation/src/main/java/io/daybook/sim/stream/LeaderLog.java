@@ -39,7 +39,8 @@ interface LeaderLog {
     record Direct(StreamWriter writer, long tail) implements LeaderLog {
         @Override
         public CompletableFuture<AppendResult> append(String command) {
-            return writer.append(LogRecord.of(command));
+            // An append blocks while the writer reopens the stream, and the simulator has only one thread.
+            return writer.writable().thenCompose(space -> writer.append(LogRecord.of(command)));
         }
 
         @Override
