@@ -57,7 +57,7 @@ final class EnsembleMember implements MetadataServer {
         this.lock = lock;
         MonitoredStorage files = new MonitoredStorage(directory.prepareStorage(), stopRequested::completeExceptionally);
         directory.claimMember(config);
-        this.peer = new MemberPeer(config, files, stopRequested::completeExceptionally);
+        this.peer = new MemberPeer(config, directory, files, stopRequested::completeExceptionally);
         this.clients = new ClientPort(config.bind(), tls, config.migration() != TlsMigration.OFF, JvmHost.filesLeft());
         this.purger = new SnapshotPurger(files);
         this.monitor = ThreadLoop.start("db-zookeeper-member", SystemClock.INSTANCE);

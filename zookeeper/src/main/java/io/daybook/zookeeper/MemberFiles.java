@@ -15,10 +15,11 @@ import org.apache.zookeeper.server.persistence.FileTxnLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a ZooKeeper server, and the two files in it that tie it to an ensemble.
+ * The data directory of a ZooKeeper server, and the files in it that tie it to an ensemble.
  *
  * <p>{@code data/myid} holds the member's id, as in any ZooKeeper installation. {@code data/members} holds the ids of
  * the ensemble in which the member last served, separated by commas. A standalone server has neither file.
+ * {@code data/standalone} marks a former member that has since served alone, until it has served in an ensemble again.
  */
 final class MemberFiles {
     // The preallocation step of the transaction log. ZooKeeper's default is 64 MiB.
@@ -27,11 +28,13 @@ final class MemberFiles {
     private final Path directory;
     private final Path myId;
     private final Path members;
+    private final Path servedAlone;
 
     MemberFiles(Path directory) {
         this.directory = directory;
         this.myId = directory.resolve("data/myid");
         this.members = directory.resolve("data/members");
+        this.servedAlone = directory.resolve("data/standalone");
     }
 
     /** Returns the directory for ZooKeeper's snapshots and transaction logs, and configures the logs. */
@@ -47,7 +50,15 @@ final class MemberFiles {
                     "%s belongs to member %s of a ZooKeeper ensemble; set zookeeper.id and zookeeper.servers. If the other members are permanently lost, see 'Recovering from the loss of a majority' in docs/zookeeper.md"
                             .formatted(directory, Files.readString(myId).strip()));
         }
+        if (Files.exists(members) || Files.exists(directory.resolve("data/version-2/acceptedEpoch"))) {
+            write(servedAlone, "");
+        }
         Files.deleteIfExists(members);
+    }
+
+    /** Returns whether a former member has served alone, and so has data that no other member has. */
+    boolean hasServedAlone() {
+        return Files.exists(servedAlone);
     }
 
     /** Checks that the directory may be used with {@code config}, and records the member's id. */
@@ -81,6 +92,7 @@ final class MemberFiles {
     /** Records the ensemble in which the member now serves. */
     void recordMembers(ZooKeeperConfig config) throws IOException {
         write(members, String.join(",", ids(config)));
+        Files.deleteIfExists(servedAlone);
     }
 
     private static List<String> ids(ZooKeeperConfig config) {

@@ -33,11 +33,14 @@ final class MemberPeer extends QuorumPeer {
     private static final int CONNECTION_THREADS = 20;
 
     private final ZooKeeperConfig config;
+    private final MemberFiles directory;
     private final Consumer<Exception> onFailure;
     private volatile @Nullable GuardedElection election;
 
-    MemberPeer(ZooKeeperConfig config, FileTxnSnapLog files, Consumer<Exception> onFailure) throws IOException {
+    MemberPeer(ZooKeeperConfig config, MemberFiles directory, FileTxnSnapLog files, Consumer<Exception> onFailure)
+            throws IOException {
         this.config = config;
+        this.directory = directory;
         this.onFailure = onFailure;
         setMyid(config.id());
         setTxnFactory(files);
@@ -169,7 +172,8 @@ final class MemberPeer extends QuorumPeer {
     }
 
     private boolean hasStandaloneData() throws IOException {
-        return getAcceptedEpoch() == 0 && getZkDb().getDataTreeLastProcessedZxid() > 0;
+        return (getAcceptedEpoch() == 0 || directory.hasServedAlone())
+                && getZkDb().getDataTreeLastProcessedZxid() > 0;
     }
 
     /** Returns the ids of the members to which there is no election connection. */

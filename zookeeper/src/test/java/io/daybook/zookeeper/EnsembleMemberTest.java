@@ -132,6 +132,29 @@ final class EnsembleMemberTest {
 
     @Test
     @Tag("process")
+    void keepsWhatAFormerMemberStoredAloneWhenTheOtherMembersReturn() throws IOException {
+        startThree();
+        ensemble.create(1, "/before");
+        List.of(1, 2, 3).forEach(ensemble::stop);
+        Files.delete(ensemble.data(1).resolve("data/myid"));
+        ensemble.start(1, 1);
+        ensemble.create(1, "/alone");
+        ensemble.stop(1);
+        ensemble.start(2, 3);
+        ensemble.start(3, 3);
+        ensemble.awaitServing();
+
+        ZooKeeperNode member = ensemble.start(1, 3);
+
+        assertThatThrownBy(() -> Awaiting.real(member.ended()))
+                .hasMessageContaining("holds the data of a standalone server");
+        Files.delete(ensemble.data(1).resolve("data/myid"));
+        ensemble.start(1, 1);
+        ensemble.awaitNode(1, "/alone");
+    }
+
+    @Test
+    @Tag("process")
     void rebuildsAnEnsembleFromItsLastMember() throws IOException {
         startThree();
         ensemble.create(1, "/old");
