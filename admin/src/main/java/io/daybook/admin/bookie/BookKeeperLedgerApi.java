@@ -17,6 +17,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.LedgerTree;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -192,7 +193,7 @@ final class BookKeeperLedgerApi {
             return defaultValue;
         }
         String text = values.isEmpty() ? "missing" : values.get(0);
-        if (text.matches("[0-9]{1,18}")) {
+        if (LedgerTree.isId(text)) {
             return Long.parseLong(text);
         }
         throw new IllegalArgumentException("%s is %s, but must be a non-negative integer".formatted(name, text));

@@ -12,6 +12,7 @@ import io.daybook.ledger.LedgerId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class LedgerIdGenerator {
     private static final byte[] EMPTY = {};
     private static final String BLOCK_PREFIX = "HOB-";
     private static final int BLOCKS_KEPT = 3;
+    private static final long CHOSEN_BLOCK_MIN = 1 << 30;
     // The number of consecutive lost responses after which the call fails.
     private static final int ATTEMPTS_MAX = 16;
     private static final int SHORT_IDS_PER_CHECK = 100;
@@ -90,7 +92,27 @@ public final class LedgerIdGenerator {
         if (!supportsLongIds()) {
             return skipShort(highest, SKIPPED_WITHOUT_LONG_IDS, loop);
         }
-        long high = (Math.max(0, highest) >> 32) + 1;
+        return blockAfter(highest, loop).thenCompose(high -> skipToBlock(high, highest, loop));
+    }
+
+    /**
+     * An application can choose an id after which few blocks or none are left. Such an id says nothing about the generated
+     * ones, so the time in minutes then selects a block that no earlier restore has used.
+     */
+    private Promise<Long> blockAfter(long highest, Loop loop) {
+        long block = Math.max(0, highest) >> 32;
+        return block < CHOSEN_BLOCK_MIN
+                ? loop.completed(block + 1)
+                : store.children(longRoot(), loop)
+                        .thenApply(names -> blockNodes(names == null ? List.of() : names).stream()
+                                .mapToLong(name -> blockNumber(name) + 1)
+                                .reduce(
+                                        TimeUnit.MILLISECONDS.toMinutes(
+                                                loop.clock().millis()),
+                                        Math::max));
+    }
+
+    private Promise<Long> skipToBlock(long high, long highest, Loop loop) {
         // A client that checked for idgen-long before it existed continues with short ids, so short ids are skipped as
         // well.
         return writes.ensure(blockPath(high), loop)

@@ -9,7 +9,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * {@link io.daybook.base.seam.MetaException}.
  */
 public final class LedgerNotes {
-    private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -84,7 +82,7 @@ public final class LedgerNotes {
                         .thenApply(names -> names == null
                                 ? List.<LedgerId>of()
                                 : names.stream()
-                                        .filter(ID.asMatchPredicate())
+                                        .filter(LedgerTree::isId)
                                         .map(name -> new LedgerId(Long.parseLong(name)))
                                         .sorted(Comparator.comparingLong(LedgerId::value))
                                         .toList()));

@@ -157,6 +157,15 @@ public enum LedgerTree {
         return text.length() == count && text.chars().allMatch(c -> c >= '0' && c <= '9');
     }
 
+    /** Returns whether {@code text} is a ledger id in decimal digits. */
+    public static boolean isId(String text) {
+        String highest = Long.toString(Long.MAX_VALUE);
+        return !text.isEmpty()
+                && digits(text, text.length())
+                && (text.length() < highest.length()
+                        || (text.length() == highest.length() && text.compareTo(highest) <= 0));
+    }
+
     private static String shortPath(LedgerId ledger) {
         String digits = padded(ledger.value(), 10);
         if (digits.length() > 10) {

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Stores a small node for each deleted ledger, which prevents the ledger from being created again (R65). One
@@ -24,8 +23,6 @@ import java.util.regex.Pattern;
 public final class Tombstones {
     /** The number of directories, called slices, over which the tombstones are spread. */
     public static final int SLICES = 256;
-
-    private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -82,7 +79,7 @@ public final class Tombstones {
                 .thenApply(names -> names == null
                         ? new long[0]
                         : names.stream()
-                                .filter(ID.asMatchPredicate())
+                                .filter(LedgerTree::isId)
                                 .mapToLong(Long::parseLong)
                                 .toArray());
     }

@@ -69,6 +69,30 @@ final class RestoredLedgersTest {
     }
 
     @Test
+    void generatesNewIdsAfterAnApplicationHasChosenTheHighestOne() {
+        init("hierarchical");
+        SimMetadata.Backup backup = world.metadata().backup();
+        long last = next(generator());
+        for (int restores = 0; restores < 2; restores++) {
+            world.runFor(Duration.ofMinutes(1));
+            restore(backup);
+
+            world.await(generator().advancePast(Long.MAX_VALUE, loop));
+
+            long id = next(generator());
+            assertThat(id).isGreaterThan(last);
+            last = id;
+        }
+    }
+
+    @Test
+    void recognizesEveryIdInTheNameOfANode() {
+        LedgerId highest = new LedgerId(Long.MAX_VALUE);
+        assertThat(LedgerTree.isId(highest.toString())).isTrue();
+        assertThat(LedgerTree.isId("9223372036854775808")).isFalse();
+    }
+
+    @Test
     void skipsIdsAfterAnotherGeneratorAdvances() {
         init("hierarchical");
         LedgerIdGenerator running = generator();
