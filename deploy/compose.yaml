@@ -21,7 +21,7 @@ x-health: &health
 
 x-server: &server
   <<: *daybook
-  restart: on-failure
+  restart: unless-stopped
   stop_grace_period: 90s
   healthcheck: *health
   depends_on:

@@ -72,7 +72,8 @@ zookeeper:
 
 bookie:
   replicas: 3
-  # Volume sizes. The journal volume is small and is written continuously.
+  # Volume sizes. The journal volume is small and is written continuously. With `journal: ""`, a bookie has one volume,
+  # and bulk data is written only once. Choose that at the installation: the volumes cannot be changed later.
   journal: 20Gi
   data: 200Gi
   journalClass: ""

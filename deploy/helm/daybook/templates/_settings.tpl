@@ -64,7 +64,7 @@ servers:
 {{- end }}
 
 {{- define "daybook.defaults.bookie" -}}
-journal: {directory: /var/lib/daybook/journal/journal}
+journal: {directory: /var/lib/daybook/{{ if .Values.bookie.journal }}journal{{ else }}data{{ end }}/journal }
 storage: {directories: [/var/lib/daybook/data/data]}
 {{ include "daybook.defaults.server" . }}
 {{- if not .Values.unsafePlaintext }}

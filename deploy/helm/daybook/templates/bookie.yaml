@@ -40,7 +40,7 @@ spec:
               {{- if .Values.initialize }}
               # If a bookie has data and ZooKeeper has no cluster, the metadata was lost and must be restored. A bookie
               # that is added later has no data either, so only the first one may create the cluster.
-              data=`find /var/lib/daybook/journal /var/lib/daybook/data -name lost+found -prune -o -type f -print -quit`
+              data=`find {{ if .Values.bookie.journal }}/var/lib/daybook/journal {{ end }}/var/lib/daybook/data -name lost+found -prune -o -type f -print -quit`
               if [ "${POD##*-}" = 0 ] && [ -z "$data" ]; then
                 until daybook cluster init{{ if .Values.credentials.secret }} --acl{{ end }}; do sleep 2; done
                 exit
@@ -50,7 +50,9 @@ spec:
               {{ include "daybook.awaitCluster" . }}
           {{- include "daybook.commandEnv" $bookie | nindent 10 }}
           {{- include "daybook.container" $bookie | nindent 10 }}
+            {{- if .Values.bookie.journal }}
             - {name: journal, mountPath: /var/lib/daybook/journal, readOnly: true}
+            {{- end }}
             - {name: data, mountPath: /var/lib/daybook/data, readOnly: true}
       containers:
         - name: bookie
@@ -70,8 +72,12 @@ spec:
                 command: [sh, -c, 'daybook bookie ok-to-stop "$DAYBOOK_BOOKIE_ADVERTISED:3181" --wait {{ int . }}s']
           {{- end }}
           {{- include "daybook.container" $bookie | nindent 10 }}
+            {{- if .Values.bookie.journal }}
             - {name: journal, mountPath: /var/lib/daybook/journal}
+            {{- end }}
             - {name: data, mountPath: /var/lib/daybook/data}
   volumeClaimTemplates:
+    {{- if .Values.bookie.journal }}
     {{- include "daybook.claim" (list .Values.bookie "journal") | nindent 4 }}
+    {{- end }}
     {{- include "daybook.claim" (list .Values.bookie "data") | nindent 4 }}

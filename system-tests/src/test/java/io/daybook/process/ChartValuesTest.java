@@ -67,6 +67,22 @@ class ChartValuesTest {
     }
 
     @Test
+    void keepsTheJournalOnTheDataVolumeIfItHasNoSize() throws Exception {
+        assertThat(RenderedChart.of(CERT_MANAGER)
+                        .named("try-bookie", "StatefulSet")
+                        .at("/spec/volumeClaimTemplates"))
+                .hasSize(2);
+
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "bookie.journal=");
+
+        assertThat(chart.named("try-bookie", "StatefulSet").at("/spec/volumeClaimTemplates"))
+                .hasSize(1);
+        assertThat(chart.toString())
+                .contains("/var/lib/daybook/data/journal")
+                .doesNotContain("/var/lib/daybook/journal");
+    }
+
+    @Test
     void runsAJanitorWithoutProxies() throws Exception {
         assertThat(RenderedChart.of(PLAINTEXT, EXTERNAL, "proxy.replicas=0").all("StatefulSet", "Deployment"))
                 .extracting(RenderedChart::nameOf)
