@@ -182,6 +182,7 @@ final class ReadAhead {
                 if (chunk != null) {
                     chunk.batches().forEach(RecordBatch::close);
                 }
+                updateAccount();
                 return;
             }
             endFetch();
