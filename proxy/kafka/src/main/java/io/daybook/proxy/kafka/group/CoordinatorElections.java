@@ -34,7 +34,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     private final TopicCatalog catalog;
     private final Timer loadTime;
     private final OffsetCursors cursors;
-    private final CoordinatorThread executor = new CoordinatorThread();
+    private final CoordinatorThread executor = new CoordinatorThread("db-kafka-groups");
     private final AtomicBoolean starting = new AtomicBoolean();
     private final CompletableFuture<RunningCoordinator> started = new CompletableFuture<>();
 

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that drives the coordinator: it replays logs and passes on changes of topics, which may block. The thread
+ * A thread that drives the coordinator: it replays logs or passes on changes of topics, which may block. The thread
  * starts with its first task.
  *
  * <p>Tasks that arrive after {@link #close} are discarded. They are callbacks of logs and of the catalog, and have
@@ -18,8 +18,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: thread-safe.
  */
 final class CoordinatorThread implements Executor, AutoCloseable {
+    private final String name;
     private @Nullable ThreadLoop loop;
     private boolean closed;
+
+    CoordinatorThread(String name) {
+        this.name = name;
+    }
 
     @Override
     public void execute(Runnable task) {
@@ -44,7 +49,7 @@ final class CoordinatorThread implements Executor, AutoCloseable {
             return;
         }
         if (loop == null) {
-            loop = ThreadLoop.start("db-kafka-groups", SystemClock.INSTANCE);
+            loop = ThreadLoop.start(name, SystemClock.INSTANCE);
         }
         submission.accept(loop);
     }

@@ -38,6 +38,9 @@ final class RunningCoordinator implements AutoCloseable {
     private final GroupCoordinator service;
     private final TopicImages topics;
 
+    // After the deletion of a topic, the coordinator waits for its writes. That must not delay the loading of shards.
+    private final CoordinatorThread topicThread = new CoordinatorThread("db-kafka-topics");
+
     /**
      * Starts the coordinator, which has no shards yet.
      *
@@ -75,7 +78,7 @@ final class RunningCoordinator implements AutoCloseable {
                 .withPersister(new NoOpStatePersister())
                 .withPartitionMetadataClient(new NoShareGroups())
                 .build();
-        this.topics = new TopicImages(catalog, service::onMetadataUpdate, executor);
+        this.topics = new TopicImages(catalog, service::onMetadataUpdate, topicThread);
         service.startup(() -> GroupLogs.COUNT);
         topics.start();
     }
@@ -102,6 +105,7 @@ final class RunningCoordinator implements AutoCloseable {
     @Override
     public void close() {
         service.shutdown();
+        topicThread.close();
         metrics.close();
     }
 

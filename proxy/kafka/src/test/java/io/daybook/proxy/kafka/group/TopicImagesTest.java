@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class TopicImagesTest {
-    private final CoordinatorThread thread = new CoordinatorThread();
+    private final CoordinatorThread thread = new CoordinatorThread("db-kafka-groups");
     private final Catalog catalog = new Catalog();
     private final List<Uuid> removed = new CopyOnWriteArrayList<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
