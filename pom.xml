@@ -26,6 +26,7 @@
     <module>bookie</module>
     <module>stream-api</module>
     <module>namespace</module>
+    <module>backup</module>
     <module>admin</module>
     <module>testkit</module>
     <module>proxy</module>
@@ -238,6 +239,11 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -57,6 +57,11 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-proxy-protocol</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -34,6 +34,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-proxy-server</artifactId>
     </dependency>
     <dependency>

@@ -36,6 +36,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-backup</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-proxy-server</artifactId>
     </dependency>
     <dependency>

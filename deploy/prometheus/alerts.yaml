@@ -5,15 +5,19 @@ groups:
   - name: daybook
     rules:
       - alert: DaybookBookieDown
-        expr: up{job="daybook"} == 0
+        expr: up{job="daybook"} == 0 or (max(daybook_repair_down_bookies) > 0 unless count(up{job="daybook"} == 0))
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Bookie {{ $labels.instance }} does not respond
+          summary: "{{ with $labels.instance }}Bookie {{ . }}{{ else }}A bookie that is no longer a target{{ end }} does not respond"
           action: Run `daybook cluster status`. Restart the bookie, or decommission it if it will not return.
 
+      # A pod that is pending or deleted is not a target, so it has no `up` series. The auditor still counts it.
       - alert: DaybookTwoBookiesDown
-        expr: count(up{job="daybook"} == 0) >= 2
+        expr: |
+          count(up{job="daybook"} == 0) >= 2
+          or max(daybook_repair_down_bookies) >= 2
+          or (count(last_over_time(up{job="daybook"}[1d])) >= 2 unless count(up{job="daybook"}))
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -156,6 +160,14 @@ groups:
           summary: The metadata was restored from a backup, so bookies delete no ledgers and their disks fill up
           action: Run `daybook cluster restore-report`, salvage what you need, then run `daybook cluster resume-gc`.
 
+      - alert: DaybookBackupOutdated
+        expr: time() - max(last_over_time(daybook_janitor_last_backup_seconds[1d])) > 26 * 3600
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: No backup of the metadata has succeeded for more than a day
+          action: Run `daybook cluster backup`, and check the job that should run it regularly.
+
   - name: daybook-certificates
     rules:
       - alert: DaybookCertificateExpiring
@@ -190,7 +202,7 @@ groups:
           action: Restart it, and read its log. The other proxies take over its streams meanwhile.
 
       - alert: DaybookNoProxy
-        expr: count(up{job="daybook-proxy"}) unless count(up{job="daybook-proxy"} == 1 unless on (instance) daybook_proxy_draining == 1)
+        expr: count(last_over_time(up{job="daybook-proxy"}[1d])) unless count(up{job="daybook-proxy"} == 1 unless on (instance) daybook_proxy_draining == 1)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -327,7 +339,7 @@ groups:
           action: Restart it, and read its log. Stop no other member until it is back.
 
       - alert: DaybookZooKeeperNoQuorum
-        expr: count(up{job="daybook-zookeeper"}) unless count(daybook_zookeeper_serving == 1)
+        expr: count(last_over_time(up{job="daybook-zookeeper"}[1d])) unless count(daybook_zookeeper_serving == 1)
         for: 1m
         labels: {severity: critical}
         annotations:

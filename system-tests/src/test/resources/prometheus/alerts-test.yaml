@@ -650,3 +650,43 @@ tests:
             exp_annotations:
               summary: "ZooKeeper server z1 has less than 10% of its disk free"
               action: "Free space on the disk of zookeeper.data. A server stops when it cannot write its log."
+
+  - name: pods disappear, so that their series end
+    interval: 1m
+    input_series:
+      - {series: 'up{job="daybook", instance="b1"}', values: 1x30}
+      - {series: 'daybook_repair_down_bookies{job="daybook", instance="b1"}', values: 0x10 2x20}
+      - {series: 'up{job="daybook", instance="b2"}', values: 1x10 stale}
+      - {series: 'up{job="daybook", instance="b3"}', values: 1x10 stale}
+      - {series: 'up{job="daybook-proxy", instance="p1"}', values: 1x10 stale}
+      - {series: 'up{job="daybook-zookeeper", instance="z1"}', values: 1x10 stale}
+      - {series: 'daybook_zookeeper_serving{instance="z1"}', values: 1x10 stale}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{severity="critical"})', eval_time: 9m, exp_samples: []}
+      - expr: count(ALERTS{alertstate="firing", alertname=~"Daybook(BookieDown|TwoBookiesDown|NoProxy|ZooKeeperNoQuorum)"})
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 4}]
+
+  - name: the pods of all bookies disappear, and with them the auditor
+    interval: 1m
+    input_series:
+      - {series: 'up{job="daybook", instance="b1"}', values: 1x10 stale}
+      - {series: 'up{job="daybook", instance="b2"}', values: 1x10 stale}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing", alertname="DaybookTwoBookiesDown"})
+        eval_time: 30m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: backups stop
+    interval: 1m
+    input_series:
+      - {series: 'daybook_janitor_last_backup_seconds{instance="p1"}', values: 0x60 3600x1800}
+    alert_rule_test:
+      - {alertname: DaybookBackupOutdated, eval_time: 26h, exp_alerts: []}
+      - alertname: DaybookBackupOutdated
+        eval_time: 30h
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "No backup of the metadata has succeeded for more than a day"
+              action: "Run `daybook cluster backup`, and check the job that should run it regularly."

@@ -143,6 +143,8 @@ final class ArchitectureTest {
             "namespace.metadata..",
             "namespace.ownership.. namespace.retention.. namespace.access.. namespace.summary..",
             "namespace.client..",
+            "backup",
+            "backup.reconcile..",
             // metrics and administration
             "micrometer..",
             "admin",

@@ -1,8 +1,11 @@
 package io.daybook.namespace;
 
+import io.daybook.base.Internal;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
@@ -14,6 +17,8 @@ import java.util.zip.CRC32C;
  */
 public record StreamName(String value) {
     private static final int BYTES_MAX = 512;
+    private static final String RESTORED_PREFIX = "_restored/";
+    private static final Pattern RESTORED = Pattern.compile(RESTORED_PREFIX + "[0-9a-f]{16}");
 
     /**
      * Validates a name.
@@ -48,6 +53,26 @@ public record StreamName(String value) {
     public static StreamName ofCursor(String value) {
         check(value, "cursor");
         return new StreamName(value);
+    }
+
+    /**
+     * Returns the name that a restore gives to a stream that is newer than its backup.
+     *
+     * @hidden
+     */
+    @Internal
+    public static StreamName ofRestored(StreamId id) {
+        return new StreamName(RESTORED_PREFIX + id);
+    }
+
+    /**
+     * Returns whether a name has the form of {@link #ofRestored}.
+     *
+     * @hidden
+     */
+    @Internal
+    public static boolean isRestored(String name) {
+        return name.startsWith(RESTORED_PREFIX) && RESTORED.matcher(name).matches();
     }
 
     /**

@@ -39,6 +39,14 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
                     "sim.stream.RetentionTest",
                     "keepsBetweenOneAndTwoTimesTheSizeLimit",
                     List.of(64)),
+            new DedicatedCheck(
+                    "COMMITS_BEFORE_LAST_WRITE", "sim.stream.MergeTest", "keepsRecordsOpenReadersAndProducers"),
+            new DedicatedCheck("MERGES_FIRST_PRODUCERS", "sim.stream.MergeTest", "keepsRecordsOpenReadersAndProducers"),
+            new DedicatedCheck(
+                    "COMMITS_CANCELLED", "sim.cluster.RestoreTest", "commitsNoMergeThatTheJanitorHasCancelled"),
+            new DedicatedCheck(
+                    "CANCELS_AFTER_RESTORE", "sim.cluster.RestoreTest", "keepsAMergeThatWasUnderWayDuringTheBackup"),
+            new DedicatedCheck("PREFERS_OLDER_VERSIONS", "sim.cluster.RestoreTest", "takesTheNewestOfTwoMerges"),
             new DedicatedCheck("MISSES_WIPE", "sim.ledger.DurableAuditTest", "refillsBookieWipedWhileNoAuditorRan"),
             new DedicatedCheck(
                     "COLLECTS_AFTER_RESTORE",

@@ -56,7 +56,7 @@ final class PlantedBugsTest {
     /** A dedicated test does not show that the scenario reaches the bug. The seeds are fixed, so a miss is a failure. */
     @Tag("soak")
     @ParameterizedTest
-    @FieldSource("io.daybook.sim.DedicatedCheck#ALL")
+    @MethodSource("checksWithAScenario")
     void theScenarioAlsoFindsEachBugThatHasADedicatedTest(DedicatedCheck test) {
         PlantedBug bug = PlantedBug.named(test.bug());
         BugSearch search = new BugSearch(bug);
@@ -116,7 +116,15 @@ final class PlantedBugsTest {
     }
 
     static Stream<PlantedBug> unitBugs() {
-        return PlantedBug.all().stream().filter(bug -> bug.scenario().equals("unit"));
+        return PlantedBug.all().stream()
+                .filter(bug -> bug.scenario().equals("unit")
+                        && DedicatedCheck.ALL.stream()
+                                .noneMatch(test -> test.bug().equals(bug.name())));
+    }
+
+    static Stream<DedicatedCheck> checksWithAScenario() {
+        return DedicatedCheck.ALL.stream()
+                .filter(test -> !PlantedBug.named(test.bug()).scenario().equals("unit"));
     }
 
     private record Scripted(LongConsumer body) implements Scenario {

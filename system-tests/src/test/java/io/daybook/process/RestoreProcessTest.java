@@ -54,7 +54,7 @@ class RestoreProcessTest {
     }
 
     @Test
-    void restoresAllAcknowledgedRecordsOfKnownStreams() throws Exception {
+    void restoresAllAcknowledgedRecords() throws Exception {
         String port = Integer.toString(TestPorts.reserve());
         DaybookProcess zooKeeper =
                 start("zookeeper", "--data", directory.resolve("lost").toString(), "--port", port);
@@ -92,7 +92,7 @@ class RestoreProcessTest {
             writer.abort();
             load.join();
 
-            assertThat(report.lines().filter(line -> line.contains(" kept ") && line.contains("segment")))
+            assertThat(report.lines().filter(line -> line.contains(" created ")))
                     .singleElement()
                     .asString()
                     .contains(lostStream);
@@ -101,6 +101,7 @@ class RestoreProcessTest {
                 assertThat(tail).isBetween(acknowledged.get(), acknowledged.get() + 1);
                 assertContinues(daybook, "busy", tail);
                 assertContinues(daybook, "deleted", 1);
+                assertContinues(daybook, "_restored/" + lostStream, 1);
                 System.out.printf(
                         "acknowledged: %d before the backup, %d in all; restored: %d%n%s",
                         beforeBackup, acknowledged.get(), tail, report);

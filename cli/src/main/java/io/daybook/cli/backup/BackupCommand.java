@@ -1,16 +1,15 @@
 package io.daybook.cli.backup;
 
+import io.daybook.backup.BackupSummary;
+import io.daybook.backup.ClusterBackup;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.seam.MetaStore;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
-import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.LedgerIdGenerator;
+import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,7 +20,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -96,10 +94,16 @@ public final class BackupCommand extends ConnectedCommand {
     protected int run(Connection connection) {
         try {
             if (toStandardOutput()) {
-                System.err.println("saved " + save(connection, System.out).describe());
+                BackupSummary saved = save(connection, System.out);
+                if (System.out.checkError()) {
+                    throw new IOException("standard output was closed, or is full");
+                }
+                record(connection, saved);
+                System.err.println("saved " + saved.describe());
                 return ExitCode.OK;
             }
             BackupSummary saved = saveAtomically(connection);
+            record(connection, saved);
             output.print(
                     new Saved(
                             file.toString(),
@@ -116,6 +120,12 @@ public final class BackupCommand extends ConnectedCommand {
             throw new CommandFailure(
                     ExitCode.FAILED, "cannot write the backup %s: %s".formatted(file, FileReason.of(failure)), failure);
         }
+    }
+
+    private static void record(Connection connection, BackupSummary saved) {
+        LastBackup.record(
+                        connection.store(), connection.layout(), saved.header().started(), connection.loop())
+                .join();
     }
 
     private BackupSummary saveAtomically(Connection connection) throws IOException {
@@ -146,32 +156,10 @@ public final class BackupCommand extends ConnectedCommand {
     }
 
     private BackupSummary save(Connection connection, OutputStream to) throws IOException {
-        Loop loop = connection.loop();
-        Instant started = Instant.ofEpochMilli(loop.clock().millis());
-
-        // Opening the layout is a linearizable read, and later reads of the same session never return older data.
-        MetaStore store = connection.store().inSession(connection.store().sessionId());
-        ClusterLayout cluster = connection.layout();
-        String instanceId = cluster.instanceId();
-        if (instanceId == null) {
-            throw new CommandFailure(
-                    ExitCode.REFUSED,
-                    "the cluster at %s has no instance id, which a restore needs; back up ZooKeeper's files instead"
-                            .formatted(cluster.root()));
-        }
-        long highestLedger =
-                new LedgerIdGenerator(store, cluster).next(loop).join().value();
-        BackupHeader header =
-                new BackupHeader(instanceId, cluster.root(), started, store.protectsNewNodes(), highestLedger);
         List<String> roots = Stream.concat(Stream.of(NamespaceOptions.DEFAULT_ROOT), streamRoots.stream())
                 .toList();
-        try (Progress progress = new Progress("saving", "nodes", 0, loop.clock())) {
-            return BackupFormat.write(
-                    to,
-                    header,
-                    out -> new ClusterBackup(
-                                    new TreeReader(store, loop), cluster, out.andThen(item -> progress.step(1)))
-                            .save(roots));
-        }
+        Loop loop = connection.loop();
+        return BackupCalls.await(ClusterBackup.write(
+                connection.store(), connection.uri(), roots, to, BackupCalls.reporter(loop.clock()), loop));
     }
 }

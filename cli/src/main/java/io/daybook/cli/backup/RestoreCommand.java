@@ -1,8 +1,14 @@
 package io.daybook.cli.backup;
 
+import io.daybook.backup.BackupFormat;
+import io.daybook.backup.BackupLoader;
+import io.daybook.backup.BackupLoader.Target;
+import io.daybook.backup.BackupSummary;
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Loop;
-import io.daybook.cli.backup.BackupLoader.Target;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.Table;
@@ -12,9 +18,8 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.RestoreReports;
-import io.daybook.namespace.retention.JanitorConfig;
+import io.daybook.namespace.StreamName;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -27,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -63,35 +69,46 @@ public final class RestoreCommand extends ConnectedCommand {
     private List<String> bookies = new ArrayList<>();
 
     @Option(
+            names = "--decommissioned",
+            paramLabel = "ID",
+            description =
+                    "do not wait for this bookie, whose data was moved to others after the backup; may be repeated")
+    private List<String> decommissioned = new ArrayList<>();
+
+    @Option(
             names = "--accept-data-loss",
             description =
-                    "open all streams to writers, even if bookies are missing or records cannot be restored; the offsets of such records are used again")
+                    "open all streams to writers, even if bookies are missing or records cannot be restored; offsets that only missing bookies know can be used again")
     private boolean acceptDataLoss;
 
     @Override
     protected void check() {
-        bookies.forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
-        if (loadOnly && (wait != null || !bookies.isEmpty() || acceptDataLoss)) {
+        Stream.concat(bookies.stream(), decommissioned.stream())
+                .forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
+        if (loadOnly && (wait != null || !bookies.isEmpty() || !decommissioned.isEmpty() || acceptDataLoss)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--wait, --bookie and --accept-data-loss apply to the reconciliation, which --load-only skips");
+                    "--wait, --bookie, --decommissioned and --accept-data-loss apply to the reconciliation, which --load-only skips");
         }
     }
 
     @Override
     protected int run(Connection connection) {
         try (FileChannel channel = open()) {
-            BackupSummary backup = BackupFormat.read(fromStart(channel), item -> {});
+            BackupSummary backup = BackupFormat.verify(fromStart(channel));
             System.err.println("verified the backup of " + backup.describe());
             BackupLoader loader = new BackupLoader(connection.store(), connection.uri(), backup, connection.loop());
-            Target target = loader.inspect();
+            Target target = BackupCalls.await(loader.inspect());
             if (target != Target.LOADED) {
                 String action = target == Target.EMPTY ? "load the backup into" : "resume loading the backup into";
                 if (!confirm.proceed("%s the ZooKeeper at %s"
                         .formatted(action, connection.uri().connectString()))) {
                     return ExitCode.OK;
                 }
-                loader.load(target, fromStart(channel));
+                BackupCalls.await(loader.load(
+                        target,
+                        fromStart(channel),
+                        BackupCalls.reporter(connection.loop().clock())));
             }
             System.err.println("the backup is loaded");
             if (loadOnly) {
@@ -145,51 +162,53 @@ public final class RestoreCommand extends ConnectedCommand {
             return ExitCode.OK;
         }
         boolean dryRun = !confirm.proceed("fence the newer ledgers and add them to their streams");
-        List<LedgerOutcome> outcomes;
-        try (RepairAccess access = connection.repairs()) {
-            BookieReports reports = new BookieReports(access);
-            BookieProbe probe = reports.await(
-                    bookies.stream().map(BookieId::new).toList(),
-                    Objects.requireNonNullElse(wait, DEFAULT_WAIT),
-                    justLoaded);
-            ReconciliationContext context = new ReconciliationContext(
-                    access.store(),
-                    probe,
-                    connection.ledgers(),
-                    JanitorConfig.of(client.read().streams()).mutations(),
-                    connection.checkedClock(),
-                    loop,
-                    dryRun,
-                    acceptDataLoss);
-            outcomes = new Reconciliation(context, access.clientLoop().metadata(), reports, backup.namespaces()).run();
+        RestoreOptions options = new RestoreOptions(
+                backup.incarnations(),
+                bookies.stream().map(BookieId::new).toList(),
+                decommissioned.stream().map(BookieId::new).toList(),
+                Objects.requireNonNullElse(wait, DEFAULT_WAIT),
+                justLoaded,
+                dryRun,
+                acceptDataLoss);
+        Findings findings;
+        try (RepairAccess access = connection.retryingRepairs()) {
+            findings = BackupCalls.reconcile(
+                    connection,
+                    BackupCalls.reconciliation(
+                            connection,
+                            access,
+                            backup.namespaces(),
+                            client.read().streams()),
+                    options);
         }
+        List<LedgerOutcome> outcomes = findings.outcomes();
         output.print(new Table<>(LedgerOutcome.class, outcomes));
-        long held = count(outcomes, LedgerOutcome.HELD);
+        long held = findings.count(LedgerOutcome.HELD);
         System.err.printf(
                 "%s %d ledgers with %d records; ledgers kept: %d, ledgers gone: %d, streams held: %d%n",
                 dryRun ? "would restore" : "restored",
-                count(outcomes, LedgerOutcome.RESTORED),
+                findings.count(LedgerOutcome.RESTORED),
                 outcomes.stream().mapToLong(LedgerOutcome::records).sum(),
-                count(outcomes, LedgerOutcome.KEPT),
-                count(outcomes, LedgerOutcome.GONE),
+                findings.count(LedgerOutcome.KEPT),
+                findings.count(LedgerOutcome.GONE),
                 held);
+        long renamed = outcomes.stream()
+                .filter(row -> row.outcome().equals(LedgerOutcome.CREATED) && StreamName.isRestored(row.stream()))
+                .count();
+        if (renamed > 0) {
+            System.err.printf(
+                    "streams that are newer than the backup: %d; keep this report, which has their former names; rename those below _restored/ that you need, and delete the others%n",
+                    renamed);
+        }
         if (held > 0) {
             System.err.println(
                     "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss");
             return ExitCode.PROBLEMS;
         }
         if (!dryRun) {
-            byte[] reconciled = new RestoreState(backup.checksum(), true).encode();
-            new ConditionalWrites(connection.store())
-                    .update(RestoreState.path(cluster), node -> reconciled, loop)
-                    .join();
             System.err.println(
                     "streams accept writers; garbage collection is stopped until you run 'daybook cluster resume-gc'");
         }
         return ExitCode.OK;
-    }
-
-    private static long count(List<LedgerOutcome> outcomes, String outcome) {
-        return outcomes.stream().filter(row -> row.outcome().equals(outcome)).count();
     }
 }

@@ -22,6 +22,7 @@ import picocli.CommandLine.Option;
         subcommands = {
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
+            EnableCommand.class,
             JanitorCommand.class,
             StatusCommand.class,
             FreeSpaceCommand.class,

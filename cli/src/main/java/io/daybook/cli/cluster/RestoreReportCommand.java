@@ -1,17 +1,22 @@
 package io.daybook.cli.cluster;
 
+import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.bookie.repair.UnassignedCopies;
+import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Versioned;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -36,10 +41,22 @@ final class RestoreReportCommand extends ConnectedCommand {
     @Option(
             names = "--repair",
             description =
-                    "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them")
+                    "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them; also give streams the rewritten segments that they lack, and create the streams that the metadata lacks")
     private boolean repair;
 
+    @Option(
+            names = "--accept-data-loss",
+            description = "with --repair, release the newer streams even if bookies are missing")
+    private boolean acceptDataLoss;
+
     record ReportRow(String bookie, String reason, long count, String ledgers) {}
+
+    @Override
+    protected void check() {
+        if (acceptDataLoss && !repair) {
+            throw new CommandFailure(ExitCode.USAGE, "--accept-data-loss applies only to --repair");
+        }
+    }
 
     @Override
     protected int run(Connection connection) {
@@ -50,11 +67,38 @@ final class RestoreReportCommand extends ConnectedCommand {
             return ExitCode.OK;
         }
         if (repair) {
+            reconcileStreams(connection);
             reassign(connection, reports);
         }
         System.err.println("the metadata was restored from a backup, and garbage collection is stopped;"
                 + " salvage what you need, then run 'daybook cluster resume-gc'");
         return ExitCode.PROBLEMS;
+    }
+
+    private void reconcileStreams(Connection connection) {
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
+        if (restore != null && !restore.reconciled()) {
+            System.err.println("streams are still held; finish the restore with 'daybook cluster restore FILE --yes'");
+            return;
+        }
+        try (RepairAccess access = connection.retryingRepairs()) {
+            BackupCalls.reconcile(
+                            connection,
+                            BackupCalls.reconciliation(
+                                    connection, access, List.of(), client.read().streams()),
+                            new RestoreOptions(
+                                    Map.of(), List.of(), List.of(), Duration.ZERO, false, false, acceptDataLoss))
+                    .outcomes()
+                    .stream()
+                    .filter(row -> !row.stream().isEmpty())
+                    .forEach(row -> System.err.printf(
+                            "stream %s%s: %s: %s%n",
+                            row.stream(),
+                            row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
+                            row.outcome(),
+                            row.reason()));
+        }
     }
 
     private static void reassign(Connection connection, List<Versioned<RestoreReport>> reports) {

@@ -1,8 +1,10 @@
 package io.daybook.cli.cluster;
 
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.base.seam.MetaException;
 import io.daybook.bookie.repair.UnassignedCopies;
-import io.daybook.cli.backup.RestoreState;
+import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
@@ -13,6 +15,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Versioned;
 import java.util.List;
 import java.util.SortedMap;
@@ -24,7 +27,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "resume-gc",
         description =
-                "Resumes the garbage collection that bookies stopped after ZooKeeper was restored from a backup. They then delete the ledgers that 'cluster restore-report' lists. Exits with 6 if that would delete the last copy of an entry of an existing ledger.",
+                "Resumes the garbage collection that bookies stopped after ZooKeeper was restored from a backup. They then delete the ledgers that 'cluster restore-report' lists. Exits with 6 if that would delete the last copy of an entry of an existing ledger, or of a record that no stream has.",
         footer = {"", "Example: daybook cluster resume-gc --dry-run"})
 final class ResumeGcCommand extends ConnectedCommand {
     @Mixin
@@ -32,7 +35,7 @@ final class ResumeGcCommand extends ConnectedCommand {
 
     @Option(
             names = "--accept-data-loss",
-            description = "resume even if unassigned copies are the last ones of their entries")
+            description = "resume even if the last copies of entries or records are then deleted")
     private boolean acceptDataLoss;
 
     @Override
@@ -43,7 +46,8 @@ final class ResumeGcCommand extends ConnectedCommand {
             System.err.println("garbage collection is not stopped; nothing to do");
             return ExitCode.OK;
         }
-        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop());
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
         if (restore != null && !restore.reconciled()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -51,13 +55,32 @@ final class ResumeGcCommand extends ConnectedCommand {
         }
         reports.forEach(report -> requireComplete(connection, report.value()));
         verifyUnassigned(connection, reports);
-        long copies =
-                reports.stream().mapToLong(report -> report.value().count()).sum();
-        if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {
-            resume(connection, reports);
-            System.err.println("garbage collection is resumed");
+        try (RepairAccess access = connection.retryingRepairs()) {
+            Reconciliation reconciliation = BackupCalls.reconciliation(
+                    connection, access, List.of(), client.read().streams());
+            verifyStreams(reconciliation.check().join());
+            long copies =
+                    reports.stream().mapToLong(report -> report.value().count()).sum();
+            if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {
+                reconciliation.discardUnreferenced().join();
+                resume(connection, reports);
+                System.err.println("garbage collection is resumed");
+            }
         }
         return ExitCode.OK;
+    }
+
+    /** Fails if ledgers outside the streams hold the only copies of records, unless {@code --accept-data-loss} is given. */
+    private void verifyStreams(Findings findings) {
+        findings.needed()
+                .forEach(row -> System.err.printf(
+                        "stream %s%s: %s%n",
+                        row.stream(), row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(), row.reason()));
+        if (!findings.needed().isEmpty() && !acceptDataLoss) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "garbage collection would delete the only copies of records; run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
+        }
     }
 
     /**

@@ -2,14 +2,16 @@ package io.daybook.cli.config;
 
 import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
+import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.ScanConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the section {@code janitor}. The janitor of a proxy uses only {@code scan}.
+ * The settings of the section {@code janitor}. The janitor of a proxy uses only {@code scan} and {@code rewriteRate}.
  *
  * @param bind the address of the admin port of {@code cluster janitor}; port 0 selects a free port
  * @param names additional host names that requests to the admin port may use
@@ -17,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param scan the settings of the metrics of streams and cursors
  */
 public record JanitorSettings(
-        HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan) {
+        HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan, DataSize rewriteRate) {
     /**
      * Parses the settings.
      *
@@ -40,6 +42,12 @@ public record JanitorSettings(
                     "is %s, but the admin port is plaintext; leave it at 127.0.0.1, set janitor.admin.tls, or allow it with janitor.unsafe-plaintext"
                             .formatted(bind.host()));
         }
-        return new JanitorSettings(bind, server.names(), https ? files : null, ScanConfig.from(section));
+        return new JanitorSettings(
+                bind,
+                server.names(),
+                https ? files : null,
+                ScanConfig.from(section),
+                section.section("rewrite")
+                        .size("rate", Janitor.REWRITE_RATE, DataSize.kibibytes(64), DataSize.gibibytes(10)));
     }
 }

@@ -1,5 +1,7 @@
 package io.daybook.cli.connection;
 
+import io.daybook.backup.RetryingMetaStore;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
@@ -47,6 +49,7 @@ import org.jspecify.annotations.Nullable;
 public final class Connection implements AutoCloseable {
     private final Cluster cluster;
     private final int windowEntries;
+    private final long windowBytes;
     private final WriterConfig streams;
 
     private @Nullable LedgerClient ledgers;
@@ -54,6 +57,7 @@ public final class Connection implements AutoCloseable {
     private Connection(Cluster cluster, ClientConfig config, WriterConfig streams) {
         this.cluster = cluster;
         this.windowEntries = config.windowEntries();
+        this.windowBytes = config.windowSize().bytes();
         this.streams = streams;
     }
 
@@ -96,16 +100,21 @@ public final class Connection implements AutoCloseable {
     /** Starts a proxy, which has its own connection, and reports failures as {@link #open} does. */
     public static ProxyProcess startProxy(
             String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
-        return startProxy(uri, client, namespace, proxy, ScanConfig.DEFAULT);
+        return startProxy(uri, client, namespace, proxy, ScanConfig.DEFAULT, Janitor.REWRITE_RATE);
     }
 
-    /** Starts a proxy whose janitor exports the metrics of streams and cursors with the settings {@code scan}. */
+    /** Starts a proxy whose janitor has the given settings. */
     public static ProxyProcess startProxy(
-            String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy, ScanConfig scan) {
+            String uri,
+            ClientConfig client,
+            NamespaceConfig namespace,
+            ProxyConfig proxy,
+            ScanConfig scan,
+            DataSize rewriteRate) {
         MetadataUri parsed = parse(uri);
         try {
             return ProxyProcess.start(
-                    new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy, scan));
+                    new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy, scan, rewriteRate));
         } catch (CompletionException e) {
             boolean unavailable =
                     Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;
@@ -225,9 +234,18 @@ public final class Connection implements AutoCloseable {
         return cluster.openRepairs().join();
     }
 
+    /** Opens the same access as {@link #repairs}, but repeats metadata requests during a short outage. */
+    public RepairAccess retryingRepairs() {
+        return cluster.openRepairs(new RetryingMetaStore(cluster.store())).join();
+    }
+
     /** Returns the maximum number of entries that a ledger writer keeps in flight. */
     public int windowEntries() {
         return windowEntries;
+    }
+
+    public long windowBytes() {
+        return windowBytes;
     }
 
     public LedgerClient ledgers() {

@@ -19,20 +19,23 @@ public final class InFlightAppends {
 
     private static final long STALL_WARNING_SECONDS = 5;
 
-    private final Semaphore freeBytes = new Semaphore(BYTES_MAX);
+    private final int bytesMax;
+    private final Semaphore freeBytes;
     private final int weightMin;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     // Accessed only by the appending thread.
     private boolean stallReported;
 
     public InFlightAppends() {
-        this(BYTES_MAX / OVERHEAD_BYTES);
+        this(BYTES_MAX / OVERHEAD_BYTES, BYTES_MAX);
     }
 
-    /** Creates an instance that also limits the number of appends in flight to {@code countMax}. */
-    public InFlightAppends(int countMax) {
-        int count = Math.min(countMax, BYTES_MAX / OVERHEAD_BYTES);
-        weightMin = (BYTES_MAX + count - 1) / count;
+    /** Creates an instance that also stays within a writer's window of {@code countMax} appends and {@code windowBytes}. */
+    public InFlightAppends(int countMax, long windowBytes) {
+        bytesMax = (int) Math.min(BYTES_MAX, windowBytes);
+        freeBytes = new Semaphore(bytesMax);
+        int count = Math.max(1, Math.min(countMax, bytesMax / OVERHEAD_BYTES));
+        weightMin = (bytesMax + count - 1) / count;
     }
 
     /**
@@ -65,8 +68,8 @@ public final class InFlightAppends {
 
     /** Waits until all appends have completed, successfully or not. */
     void awaitAll() throws InterruptedException {
-        acquire(BYTES_MAX);
-        freeBytes.release(BYTES_MAX);
+        acquire(bytesMax);
+        freeBytes.release(bytesMax);
     }
 
     /** Acquires permits. Prints a warning, once, if no append completes for several seconds. */
@@ -85,7 +88,7 @@ public final class InFlightAppends {
     }
 
     private int weight(int bytes) {
-        return Math.min(BYTES_MAX, Math.max(weightMin, bytes + OVERHEAD_BYTES));
+        return Math.min(bytesMax, Math.max(weightMin, bytes + OVERHEAD_BYTES));
     }
 
     private void throwFailure() {

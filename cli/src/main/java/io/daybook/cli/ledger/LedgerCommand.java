@@ -150,7 +150,8 @@ public final class LedgerCommand extends CommandGroup {
         @Override
         protected int run(Connection connection) throws Exception {
             // Limit the appends in flight, because the writer rejects appends that exceed its window.
-            try (ImportJob job = new ImportJob(System.in, new InFlightAppends(connection.windowEntries()))) {
+            try (ImportJob job = new ImportJob(
+                    System.in, new InFlightAppends(connection.windowEntries(), connection.windowBytes()))) {
                 LineReader lines =
                         new LineReader(job.input(), connection.ledgers().payloadBytesMax());
                 // Read the first line before creating the ledger, so that unreadable input leaves no empty ledger

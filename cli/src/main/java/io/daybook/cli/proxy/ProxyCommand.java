@@ -23,7 +23,6 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
@@ -104,7 +103,7 @@ public final class ProxyCommand extends CommandGroup {
             }
             ProxyClientConfig.from(tree.section("client"));
             ZooKeeperConfig.from(tree.section("zookeeper"));
-            ScanConfig scan = JanitorSettings.from(tree.section("janitor")).scan();
+            JanitorSettings janitor = JanitorSettings.from(tree.section("janitor"));
             tree.check();
             String configured = ClientOptions.cluster(tree.settings());
             String cluster = configured != null && config.sets("metadata.uri") && !metadata.onCommandLine()
@@ -116,7 +115,8 @@ public final class ProxyCommand extends CommandGroup {
                     .withWriter(streams);
             EnsembleWait.await(cluster, client);
             try (ShutdownSignal shutdown = new ShutdownSignal();
-                    ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings, scan)) {
+                    ProxyProcess proxy = Connection.startProxy(
+                            cluster, client, served, settings, janitor.scan(), janitor.rewriteRate())) {
                 if (output.json()) {
                     JsonOutput.print(new Ready(
                             true,

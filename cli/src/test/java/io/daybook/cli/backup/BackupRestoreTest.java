@@ -6,9 +6,15 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.daybook.backup.BackupFormat;
+import io.daybook.backup.BackupLoader;
+import io.daybook.backup.BackupSummary;
+import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Async;
 import io.daybook.base.seam.JvmHost;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.bookie.embedded.EmbeddedZooKeeper;
 import io.daybook.bookie.server.BookieConfig;
@@ -27,17 +33,24 @@ import io.daybook.ledger.metadata.LedgerRanges;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.protocol.Request;
+import io.daybook.ledger.protocol.Response;
+import io.daybook.ledger.session.ClientLoop;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
+import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -84,7 +97,7 @@ class BackupRestoreTest {
         startCluster(4);
         String file = directory.resolve("backup").toString();
         int written;
-        String lostStream;
+        String newStream;
         try (Daybook daybook = Daybook.connect(uri)) {
             Stream.of("moved", "idle", "deleted").forEach(name -> daybook.create(name, TWO_COPIES));
             daybook.create("busy", TWO_COPIES.withEventTimes(true));
@@ -112,7 +125,7 @@ class BackupRestoreTest {
             write(daybook, "idle", 3, 6);
             daybook.create("new", TWO_COPIES);
             write(daybook, "new", 0, 2);
-            lostStream = daybook.describe("new").id().toString();
+            newStream = "_restored/" + daybook.describe("new").id();
             daybook.delete("deleted");
 
             // Move the open segment off all bookies that the backup lists for it.
@@ -167,9 +180,10 @@ class BackupRestoreTest {
                 .filteredOn(row -> !row.outcome().equals(LedgerOutcome.RESTORED)
                         && !row.stream().isEmpty())
                 .singleElement()
-                .satisfies(row -> assertThat(row.stream()).isEqualTo(lostStream));
+                .satisfies(row -> assertThat(row.stream()).isEqualTo(newStream));
         try (Daybook daybook = Daybook.connect(uri)) {
-            assertThat(daybook.list("")).containsExactly("busy", "deleted", "idle", "moved");
+            assertThat(daybook.list("")).containsExactly(newStream, "busy", "deleted", "idle", "moved");
+            assertContinues(daybook, newStream, 2);
             assertThat(daybook.cursors("idle"))
                     .singleElement()
                     .satisfies(cursor -> assertThat(cursor.offset()).isOne());
@@ -185,6 +199,46 @@ class BackupRestoreTest {
         assertThat(outcomes(run("restore", file, "--yes", "-o", "json")))
                 .noneMatch(row -> row.outcome().equals(LedgerOutcome.RESTORED));
         assertThat(run("resume-gc", "--yes").code()).isZero();
+    }
+
+    @Test
+    void enablesMergingOnlyWhenNoProxyLacksIt() {
+        startCluster(0);
+        try (Daybook daybook = Daybook.connect(uri);
+                Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
+            daybook.create("s");
+            // An earlier release creates a namespace without features, and its proxies announce none.
+            connection
+                    .store()
+                    .delete("/daybook/default/config", MetaStore.ANY_VERSION, connection.loop())
+                    .join();
+            String proxy = "/daybook/default/instances/old";
+            connection
+                    .store()
+                    .ensure("/daybook/default/instances", connection.loop())
+                    .join();
+            connection
+                    .store()
+                    .create(
+                            proxy,
+                            InstanceRecord.newBuilder()
+                                    .setAddress("http://old")
+                                    .build()
+                                    .toByteArray(),
+                            MetaStore.Mode.EPHEMERAL,
+                            connection.loop())
+                    .join();
+
+            run("enable", "merge", "--yes").assertFailed(ExitCode.REFUSED, "http://old");
+            run("enable", "other", "--yes").assertFailed(ExitCode.USAGE, "merge");
+
+            connection
+                    .store()
+                    .delete(proxy, MetaStore.ANY_VERSION, connection.loop())
+                    .join();
+            assertThat(run("enable", "merge", "--dry-run", "-o", "json").text()).contains("false");
+            assertThat(run("enable", "merge", "--yes", "-o", "json").text()).contains("true");
+        }
     }
 
     @Test
@@ -208,11 +262,12 @@ class BackupRestoreTest {
         byte[] cut = Arrays.copyOf(backup, backup.length - 20);
         restore(cut).assertFailed(ExitCode.FAILED, "incomplete");
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
-            BackupSummary summary = BackupFormat.read(new ByteArrayInputStream(backup), item -> {});
+            BackupSummary summary = BackupFormat.verify(new ByteArrayInputStream(backup));
             BackupLoader loader = new BackupLoader(connection.store(), connection.uri(), summary, connection.loop());
-            assertThat(loader.inspect()).isEqualTo(BackupLoader.Target.EMPTY);
-            assertThatThrownBy(() -> loader.load(BackupLoader.Target.EMPTY, new ByteArrayInputStream(cut)))
-                    .isInstanceOf(IOException.class);
+            assertThat(loader.inspect().join()).isEqualTo(BackupLoader.Target.EMPTY);
+            assertThatThrownBy(() -> loader.load(BackupLoader.Target.EMPTY, new ByteArrayInputStream(cut), text -> {})
+                            .join())
+                    .hasCauseInstanceOf(UncheckedIOException.class);
         }
         assertThatThrownBy(() -> Daybook.connect(uri)).hasMessageContaining("is being restored");
         run("init").assertFailed(ExitCode.UNAVAILABLE, "is being restored");
@@ -289,8 +344,13 @@ class BackupRestoreTest {
             assertThat(outcomes(run("restore", file, "--yes", "--accept-data-loss", "-o", "json")))
                     .filteredOn(row -> row.stream().equals("gap"))
                     .extracting(LedgerOutcome::ledger, LedgerOutcome::outcome)
-                    .containsExactly(tuple(Long.toString(beyondGap), LedgerOutcome.KEPT));
-            assertContinues(daybook, "gap", 2);
+                    .containsExactly(
+                            tuple("", LedgerOutcome.LOST), tuple(Long.toString(beyondGap), LedgerOutcome.RESTORED));
+            write(daybook, "gap", 6, 7);
+            try (LogReader reader =
+                    daybook.openReader("gap", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.LOST))) {
+                assertThat(reader.toTail()).extracting(ReadRecord::text).containsExactly("0", "1", "4", "5", "6");
+            }
         }
     }
 
@@ -304,14 +364,26 @@ class BackupRestoreTest {
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT);
                 RepairAccess access = connection.repairs()) {
             List<BookieId> ids = bookies.stream().map(BookieProcess::id).toList();
-            BookieProbe probe = new BookieProbe(access.clientLoop(), ids, ids);
+
             ledgers.forEach(id -> connection
                     .ledgers()
                     .delete(new LedgerId(id), OpenOptions.DEFAULT)
                     .join());
             ids.forEach(id -> CommandOutcome.daybook("bookie", "gc", id.value(), "--metadata", uri));
-            await().atMost(WAIT_MAX).until(() -> ledgers.stream().noneMatch(id -> probe.mayExist(new LedgerId(id))));
+            await().atMost(WAIT_MAX)
+                    .until(() -> ledgers.stream()
+                            .allMatch(ledger -> ids.stream().allMatch(bookie -> lacks(access, bookie, ledger))));
         }
+    }
+
+    private static boolean lacks(RepairAccess access, BookieId bookie, long ledger) {
+        ClientLoop client = access.clientLoop();
+        Request request = Request.Read.plain(io.daybook.ledger.protocol.Tag.V2, ledger, -1);
+        Response.Read response = Async.on(
+                        client.loop(), () -> client.bookies().call(bookie, request, Response.Read.class, WAIT_MAX))
+                .join();
+        response.release();
+        return response.status().isDefinitelyAbsent();
     }
 
     /** Cuts each bookie's list of missing ledgers after the first id, as a bookie does with a very long list. */

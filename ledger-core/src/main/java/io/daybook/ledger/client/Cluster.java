@@ -139,7 +139,12 @@ public final class Cluster implements AutoCloseable {
 
     /** Opens the low-level access that repairs and audits need, which must be closed before this object. */
     public Promise<RepairAccess> openRepairs() {
-        return RepairAccess.open(config, uri, store, transport, loops().of(0), new SecureEntropy());
+        return openRepairs(store);
+    }
+
+    /** Opens the access for repairs on {@code through}, which must forward to this cluster's metadata store. */
+    public Promise<RepairAccess> openRepairs(MetaStore through) {
+        return RepairAccess.open(config, uri, through, transport, loops().of(0), new SecureEntropy());
     }
 
     /** Closes the connections and the ZooKeeper session, and stops the event loops. */

@@ -40,10 +40,12 @@ import org.slf4j.LoggerFactory;
 public final class ClusterClock implements CheckedClock, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
     private static final long TOLERANCE_MILLIS = TOLERANCE.toMillis();
     private static final String VOTER_PREFIX = "bookie-";
     private static final int VOTERS_MAX = 9;
     private static final int SAMPLES_MAX = 3;
+    private static final int TIES_RETRIED_MAX = 60;
 
     /**
      * The result of a check. All times refer to the moment {@code nanos} of the monotonic clock.
@@ -78,6 +80,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private volatile @Nullable Estimate estimateBeforeJump;
     private volatile MetaStore.@Nullable Watch sessionWatch;
     private boolean skewed;
+    private int ties;
+    private Duration nextCheck = RETRY_INTERVAL;
 
     private ClusterClock(
             MetaStore store,
@@ -95,7 +99,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         this.local = local;
         this.skewSeconds = metrics.gauge("daybook.clock.skew.seconds", "role", role);
         this.checks = new PeriodicTask(
-                loop, "comparison with the clock of the metadata store", CHECK_INTERVAL, this::runCheck);
+                loop, "comparison with the clock of the metadata store", () -> nextCheck, this::runCheck);
     }
 
     /**
@@ -214,8 +218,12 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     private Promise<Void> runCheck() {
+        // A check that fails or ends in a tie is repeated soon. After a restore, the votes of the bookies appear late.
+        nextCheck = RETRY_INTERVAL;
         return sample().thenCompose(sample -> decide(sample).thenAccept(result -> {
             estimate = result;
+            ties = result.confirmed() ? 0 : Math.min(ties + 1, TIES_RETRIED_MAX);
+            nextCheck = result.confirmed() || ties == TIES_RETRIED_MAX ? CHECK_INTERVAL : RETRY_INTERVAL;
             report(sample.skewMillis(), result);
         }));
     }

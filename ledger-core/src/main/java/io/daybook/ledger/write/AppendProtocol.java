@@ -701,11 +701,10 @@ public final class AppendProtocol<T> {
      * entry.
      */
     private void onClosedByOther(LedgerMetadata found) {
-        Check.state(
-                found.lastEntry() >= lastAddConfirmed,
-                "the ledger was closed at entry %s although entry %s was acknowledged",
-                found.lastEntry(),
-                lastAddConfirmed);
+        if (found.lastEntry() < lastAddConfirmed) {
+            terminate(WriterFailure.closedTooEarly(ledger, found.lastEntry(), lastAddConfirmed));
+            return;
+        }
         boolean same = found.lastEntry() == lastAddConfirmed && found.length() == confirmedLength;
         trace.note("found closed at entry %s, %s bytes", found.lastEntry(), found.length());
         if (mode == Mode.CLOSING && same) {

@@ -42,6 +42,15 @@ public final class WriterFailure {
                         .formatted(ledger, lastEntry, confirmed)));
     }
 
+    /** A recovery has dropped acknowledged entries. It can have used an outdated ensemble if the metadata went back in time. */
+    static WriterFailure closedTooEarly(LedgerId ledger, long lastEntry, long confirmed) {
+        return new WriterFailure(outcome -> new LedgerException.ProtocolBroken(
+                outcome,
+                "ledger %s was closed at entry %s although entry %s was acknowledged; if the metadata was restored, see 'daybook cluster restore-report', and otherwise report this as a bug"
+                        .formatted(ledger, lastEntry, confirmed),
+                null));
+    }
+
     static WriterFailure deleted(LedgerId ledger) {
         return new WriterFailure(outcome -> new LedgerException.Fenced(
                 outcome, "ledger %s was deleted while it was being written".formatted(ledger)));

@@ -3,9 +3,7 @@ package io.daybook.ledger.write;
 import static io.daybook.ledger.write.AppendHarness.id;
 import static io.daybook.ledger.write.AppendHarness.ids;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.ledger.CloseReason;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerException;
@@ -17,6 +15,7 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.write.AppendProtocol.Mode;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -276,8 +275,12 @@ final class AppendProtocolEndTest {
         w.ok("b2", 0);
         w.protocol.close();
 
-        assertThatThrownBy(() -> w.protocol.onConflict(w.created.withClosed(-1, 0), 1))
-                .isInstanceOf(BrokenInvariantException.class);
+        w.protocol.onConflict(w.created.withClosed(-1, 0), 1);
+
+        assertThat(w.closed).isNull();
+        assertThat(Objects.requireNonNull(w.ended).with(Outcome.UNKNOWN))
+                .isInstanceOf(LedgerException.ProtocolBroken.class)
+                .hasMessageContaining("although entry 0 was acknowledged");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.daybook.namespace.access;
 
 import io.daybook.base.error.Check;
+import io.daybook.namespace.StreamName;
 import io.daybook.stream.metadata.proto.AccessRecord;
 import io.daybook.stream.metadata.proto.AccessRule;
 import io.daybook.stream.metadata.proto.Revocation;
@@ -45,6 +46,11 @@ public record StreamRules(List<Rule> rules, List<Revoked> revoked) {
         }
 
         boolean covers(String stream) {
+            // The rules for the former name of a restored stream are unknown, so only an administrator's rule for all
+            // streams applies.
+            if (prefix.isEmpty() && StreamName.isRestored(stream)) {
+                return permissions.contains(Permission.OWN) && permissions.contains(Permission.DELETE);
+            }
             return stream.equals(prefix) || coversAll(stream);
         }
 

@@ -32,6 +32,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -303,7 +304,9 @@ record NamedStream(
                     Supplier<CompletableFuture<Long>> start =
                             () -> options.start().kind() == StartPosition.Kind.HEAD
                                     ? streamLoop.completed(metadata.head())
-                                    : offsetOf(options.start(), false);
+                                    : offsetOf(options.start(), false)
+                                            .thenCompose(
+                                                    offset -> startAfterRestore(metadata, options.start(), offset));
                     Promise<StreamCursor> acquired = new CursorAcquisition(
                                     components.cursors(),
                                     id,
@@ -318,6 +321,19 @@ record NamedStream(
                     call.whenComplete((value, failure) -> acquired.cancel(false));
                     return acquired.thenApply(lifecycle::trackCursor);
                 }));
+    }
+
+    /**
+     * A restore loses the cursors that are newer than its backup. If such a cursor is created again at the tail, its consumer would
+     * skip records, so during a restore it starts where the backup ends.
+     */
+    private CompletableFuture<Long> startAfterRestore(StreamMetadata metadata, StartPosition start, long offset) {
+        long backupEnd =
+                Math.max(metadata.head(), RestoreMutations.backupEnd(metadata).orElse(offset));
+        boolean relative = start.kind() == StartPosition.Kind.TAIL || start.kind() == StartPosition.Kind.LAST;
+        return relative && backupEnd < offset
+                ? components.cursors().isRestoring(streamLoop()).thenApply(restoring -> restoring ? backupEnd : offset)
+                : CompletableFuture.completedFuture(offset);
     }
 
     private CompletableFuture<StreamInfo> changeAndDescribe(Supplier<CompletableFuture<Void>> change) {

@@ -7,11 +7,13 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -35,6 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: the methods may be called from any thread, and complete on the loop.
  */
 public final class ClusterBinding {
+    private static final int BIND_ATTEMPTS = 5;
+
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
     private static final int READ_PARALLELISM = 16;
     private static final List<String> CONTENT_NODES = List.of("streams", "access", "config");
@@ -198,14 +202,30 @@ public final class ClusterBinding {
 
     /** Binds a namespace unless it is bound already, and completes with whether it is bound to this cluster. */
     private Promise<Boolean> bind(NamespaceLayout layout) {
+        return bind(layout, BIND_ATTEMPTS);
+    }
+
+    /** An attempt fails without a binding if another process has just created the policy. */
+    private Promise<Boolean> bind(NamespaceLayout layout, int attemptsLeft) {
         return store.ensure(layout.root(), loop)
-                .thenCompose(created ->
-                        store.create(layout.cluster(), clusterId.getBytes(UTF_8), MetaStore.Mode.PERSISTENT, loop))
-                .thenApply(path -> true)
+                .thenCompose(created -> store.children(layout.root(), loop))
+                .thenCompose(children -> {
+                    List<Op> creations = new ArrayList<>(List.of(
+                            new Op.Create(layout.cluster(), clusterId.getBytes(UTF_8), MetaStore.Mode.PERSISTENT)));
+                    if (children == null || children.isEmpty()) {
+                        creations.add(new Op.Create(
+                                layout.config(), NamespaceFeatures.policyOfNewNamespace(), MetaStore.Mode.PERSISTENT));
+                    }
+                    return store.multi(creations, loop);
+                })
+                .thenApply(created -> true)
                 .recoverWith(
                         MetaException.class,
                         failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
-                                ? owner(layout).thenApply(clusterId::equals)
+                                ? owner(layout)
+                                        .thenCompose(owner -> owner == null && attemptsLeft > 1
+                                                ? bind(layout, attemptsLeft - 1)
+                                                : loop.completed(clusterId.equals(owner)))
                                 : loop.failed(failure));
     }
 

@@ -127,4 +127,9 @@ public final class CursorNodes {
                         .min()
                         .orElse(Long.MAX_VALUE));
     }
+
+    /** Checks whether a metadata restore is in progress, which may have lost cursors. */
+    public Promise<Boolean> isRestoring(Loop loop) {
+        return new RestoreGuard(store).isRestoring(loop);
+    }
 }

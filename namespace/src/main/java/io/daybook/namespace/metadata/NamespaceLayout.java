@@ -47,6 +47,11 @@ public record NamespaceLayout(String root) {
         return root.substring(root.lastIndexOf('/') + 1);
     }
 
+    /** Returns the stream root with which a client opens this namespace. */
+    public String streamRoot() {
+        return root.substring(0, root.lastIndexOf('/')).replaceFirst("/\\.clusters/[^/]+$", "");
+    }
+
     public String config() {
         return root + "/config";
     }
@@ -79,7 +84,7 @@ public record NamespaceLayout(String root) {
         return systemNames() + "/" + new StreamName(name.substring(1)).escaped();
     }
 
-    String streamBucket(StreamId id) {
+    public String streamBucket(StreamId id) {
         // The last two hexadecimal digits are the low byte of the id.
         return streams() + "/" + id.toString().substring(14);
     }
@@ -124,6 +129,20 @@ public record NamespaceLayout(String root) {
     /** Returns the directory with the ids of streams whose replication needs more bookies than the cluster had. */
     public String unplaceable() {
         return root + "/unplaceable";
+    }
+
+    /** Returns the node with the name of a stream or of a system stream. */
+    public String anyName(String stream) {
+        if (SystemStreams.isSystemName(stream)) {
+            return systemName(stream);
+        }
+        StreamName name = new StreamName(stream);
+        return names() + "/" + name.bucket() + "/" + name.escaped();
+    }
+
+    /** Returns the parent of the registrations of the rewrite workers. */
+    public String workers() {
+        return root + "/workers";
     }
 
     public String trashDirectory() {

@@ -9,6 +9,7 @@ import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -49,7 +50,8 @@ public final class SystemDirectory {
                 loop,
                 "create system stream '%s'".formatted(name),
                 Outcome.UNKNOWN,
-                () -> read(name).thenCompose(id -> id == null ? create(name, config) : loop.completed(id)));
+                () -> read(name)
+                        .thenCompose(id -> id == null ? createUnlessRestoring(name, config) : loop.completed(id)));
     }
 
     /** Completes with the ids of all system streams, by name. */
@@ -89,6 +91,19 @@ public final class SystemDirectory {
     private Promise<@Nullable StreamId> read(String name) {
         return store.getLinearizable(layout.systemName(name), loop)
                 .thenApply(node -> StreamDirectory.parseNameNode(node, name));
+    }
+
+    /** The bookies may have a stream of this name that is newer than a backup, and an empty one would hide it. */
+    private Promise<StreamId> createUnlessRestoring(String name, StreamConfig config) {
+        return new RestoreGuard(store)
+                .isReconciling(loop)
+                .thenCompose(reconciling -> reconciling
+                        ? loop.failed(new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "cannot create system stream '%s' until 'daybook cluster restore' has finished"
+                                        .formatted(name),
+                                null))
+                        : create(name, config));
     }
 
     private Promise<StreamId> create(String name, StreamConfig config) {

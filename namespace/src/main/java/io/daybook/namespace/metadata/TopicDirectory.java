@@ -14,6 +14,7 @@ import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -102,12 +103,27 @@ public final class TopicDirectory {
                     }
                     Topics.checkGrowth(name, count, partitions);
                     List<StreamId> added = ids.subList(count, partitions);
-                    return add(name, newPartitions(first.value(), count, added), creations -> {
-                        List<Op> all = streams.writeOps(TopicMetadata.grown(first.value(), added), first.version());
-                        all.addAll(creations);
-                        return store.multi(all, loop);
-                    });
+                    return checkNotRestoring(name)
+                            .thenCompose(checked -> add(name, newPartitions(first.value(), count, added), creations -> {
+                                List<Op> all =
+                                        streams.writeOps(TopicMetadata.grown(first.value(), added), first.version());
+                                all.addAll(creations);
+                                return store.multi(all, loop);
+                            }));
                 }));
+    }
+
+    /** Until a restore has deleted the offsets of the partitions that it lost, groups would apply them to new ones. */
+    private Promise<Void> checkNotRestoring(String name) {
+        return new RestoreGuard(store).isReconciling(loop).thenAccept(reconciling -> {
+            if (reconciling) {
+                throw new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "cannot add partitions to topic '%s' until 'daybook cluster restore' has finished"
+                                .formatted(name),
+                        null);
+            }
+        });
     }
 
     /** Creates consecutive partitions with one {@code transaction}, which receives the operations. */

@@ -22,6 +22,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.metadata.Ownership;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.AdmissionState;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.time.Duration;
@@ -297,6 +298,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                 .setKafkaAddress(kafkaAddress)
                 .setAdmission(draining ? AdmissionState.DRAINING : AdmissionState.ACCEPTING)
                 .setVersion(Release.BUILD)
+                .addAllFeatures(StreamFeature.supported())
                 .setStartedMs(startedMillis)
                 .build()
                 .toByteArray();

@@ -11,6 +11,8 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -86,7 +88,12 @@ public final class GarbageSweep {
      * @param streamDone runs on the loop after each stream
      */
     public Promise<List<Garbage>> run(boolean delete, Runnable streamDone) {
-        return Async.on(loop, () -> children(layout.streams()))
+        return Async.on(loop, () -> new RestoreGuard(store).isRestoring(loop))
+                .thenCompose(restoring -> restoring && delete
+                        ? loop.<List<String>>failed(
+                                new StreamException.Invalid(
+                                        "no ledger is deleted during a metadata restore; finish it with 'daybook cluster resume-gc'"))
+                        : children(layout.streams()))
                 .thenCompose(buckets -> Async.forEach(
                         loop,
                         buckets,

@@ -2,6 +2,7 @@ package io.daybook.namespace.retention;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.audit.Deletions;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -13,8 +14,11 @@ import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.ledger.metadata.LeaderElection;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.StreamTrash;
 import io.daybook.stream.StreamId;
@@ -41,6 +45,9 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
 public final class Janitor implements AutoCloseable {
+    /** The default of the setting {@code janitor.rewrite.rate}, per second. */
+    public static final DataSize REWRITE_RATE = DataSize.mebibytes(16);
+
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
     private static final int PARTITION_PARALLELISM = 16;
@@ -58,8 +65,11 @@ public final class Janitor implements AutoCloseable {
     private final TruncationQueue truncationQueue;
     private final PeriodicTask urgentWork;
     private final LeaderElection election;
+    private final RewriteWorker worker;
+    private final RestoreGuard restore;
 
     private Deadline nextAudit;
+    private volatile long lastBackupSeconds;
 
     /**
      * Creates a janitor that does nothing until it is started.
@@ -94,10 +104,25 @@ public final class Janitor implements AutoCloseable {
                 this::runUrgentWork);
         this.election = LeaderElection.singleNode(
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
+        this.restore = new RestoreGuard(store);
+        ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
+        List<Loop> loops = ledgers.loops().all();
+        this.worker = new RewriteWorker(
+                store, layout, streams, ledgers, config, name, maintenance.clock(), loops.get(loops.size() - 1));
     }
 
     /** Joins the election, and runs rounds whenever this process is the leader. */
     public void start() {
+        start(REWRITE_RATE);
+    }
+
+    /**
+     * Starts as {@link #start()} does.
+     *
+     * @param rewriteRate how much the merging of segments may read per second
+     */
+    public void start(DataSize rewriteRate) {
+        worker.start(rewriteRate);
         election.start();
         rounds.start(Duration.ZERO);
         urgentWork.start(Duration.ZERO);
@@ -111,6 +136,7 @@ public final class Janitor implements AutoCloseable {
     /** Stops after the step in flight, and releases the leader node so that another janitor can take over. */
     @Override
     public void close() {
+        worker.close();
         rounds.close();
         urgentWork.close();
         maintenance.clock().close();
@@ -151,11 +177,21 @@ public final class Janitor implements AutoCloseable {
         return truncationQueue.process(stream, () -> maintenance.maintain(stream));
     }
 
+    private Promise<Void> readLastBackup() {
+        return store instanceof SameClusterStore bound
+                ? LastBackup.read(bound, bound.cluster(), loop)
+                        .thenAccept(started -> lastBackupSeconds = started.getEpochSecond())
+                : loop.completed(null);
+    }
+
     private Promise<Void> runRound() {
         return listStreams()
                 .thenCompose(streams -> forEachStream(streams, "maintain", this::maintain))
                 .thenCompose(done -> children(layout.trashDirectory()))
-                .thenCompose(deleted -> forEachStream(deleted, "purge", this::purge))
+                .thenCompose(deleted -> deleted.isEmpty()
+                        ? loop.<Void>completed(null)
+                        : restore.unlessRestoring(() -> forEachStream(deleted, "purge", this::purge), loop))
+                .thenCompose(done -> readLastBackup())
                 .thenCompose(done -> auditOrphansIfDue());
     }
 
@@ -259,7 +295,7 @@ public final class Janitor implements AutoCloseable {
             return loop.completed(null);
         }
         nextAudit = Deadline.after(loop.clock(), auditInterval);
-        return orphans.audit(this::isOpen);
+        return restore.unlessRestoring(() -> orphans.audit(this::isOpen), loop);
     }
 
     private boolean isOpen() {

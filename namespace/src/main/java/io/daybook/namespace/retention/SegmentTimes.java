@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.time.Duration;
@@ -56,7 +57,7 @@ final class SegmentTimes {
                         loop,
                         undated,
                         PARALLELISM,
-                        segment -> clock.ledgerCreatedMillis(segment.ledger(), loop)
+                        segment -> ledgerCreatedMillis(segment)
                                 .thenAccept(created -> times.put(segment.seq(), appendedBy(segment, created, now))))
                 .thenApply(done -> times);
     }
@@ -88,13 +89,19 @@ final class SegmentTimes {
     Promise<Long> limitToOlder(StreamMetadata stream, long offset, long beforeMillis) {
         List<SegmentInfo> affected = stream.segments().stream()
                 .filter(segment -> segment.state() != SegmentInfo.State.NEXT && segment.startOffset() < offset)
+                // A merged segment has the creation time of its last part.
+                .filter(segment -> !segment.lineage().isMerged())
                 .toList();
         AtomicLong limit = new AtomicLong(offset);
+        // A restore creates the nodes of all ledgers again.
+        boolean restored = RestoreMutations.backupEnd(stream).isPresent();
         return Async.forEach(
                         loop,
                         affected,
                         PARALLELISM,
-                        segment -> clock.ledgerCreatedMillis(segment.ledger(), loop)
+                        segment -> (restored && segment.appendedByMillis() != 0
+                                        ? loop.<@Nullable Long>completed(null)
+                                        : ledgerCreatedMillis(segment))
                                 .thenAccept(created -> {
                                     if (isAfter(segment.createdMillis(), beforeMillis)
                                             || (created != null && isAfter(created, beforeMillis))) {
@@ -102,6 +109,13 @@ final class SegmentTimes {
                                     }
                                 }))
                 .thenApply(done -> limit.get());
+    }
+
+    /** The ledger of a replacement is newer than its records, so its time says nothing about them. */
+    private Promise<@Nullable Long> ledgerCreatedMillis(SegmentInfo segment) {
+        return segment.lineage().version() > 0
+                ? loop.<@Nullable Long>completed(null)
+                : clock.ledgerCreatedMillis(segment.ledger(), loop);
     }
 
     /**

@@ -11,11 +11,13 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.retention.RetentionPlan.Oversized;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -23,6 +25,7 @@ import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.record.proto.ReplacementUse;
 import io.daybook.stream.writer.SegmentRewriter;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -36,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Maintains individual streams, in this order: recovers the open segment of a dead writer, truncates the records that
  * retention no longer keeps, rewrites a segment that cannot be removed as a whole, and deletes garbage ledgers. A step
- * that fails is logged and does not prevent the later ones.
+ * that fails is logged and does not prevent the later ones. During a metadata restore, only the first step runs.
  *
  * <p>Thread safety: confined to one loop. All methods must be called on it, and their promises complete on it.
  */
@@ -48,6 +51,8 @@ final class StreamMaintenance {
     /** A rewrite adds garbage ledgers, so it is postponed if the stream would then have more than this number. */
     private static final int GARBAGE_BACKLOG_MAX = 1_000;
 
+    private final MetaStore metaStore;
+    private final RestoreGuard restore;
     private final StreamMetadataStore store;
     private final NamespaceLayout layout;
     private final CursorNodes cursors;
@@ -79,6 +84,8 @@ final class StreamMaintenance {
             LedgerClient ledgers,
             JanitorConfig config,
             Loop loop) {
+        this.metaStore = metaStore;
+        this.restore = new RestoreGuard(metaStore);
         this.store = store;
         this.layout = layout;
         this.cursors = new CursorNodes(metaStore, layout);
@@ -140,8 +147,9 @@ final class StreamMaintenance {
                         attempt("set the append times of the segments", handle, latest, this::correctAppendTimes))
                 .thenCompose(latest -> attempt("apply the retention", handle, latest, this::applyRetention))
                 .thenCompose(latest -> attempt("free the last truncated segment", handle, latest, this::freeTruncated))
-                .thenCompose(latest -> collector
-                        .collectGarbage(latest)
+                .thenCompose(latest -> (latest.garbage().isEmpty()
+                                ? loop.completed(0)
+                                : restore.unlessRestoring(0, () -> collector.collectGarbage(latest), loop))
                         .thenApply(deleted -> deleted == latest.garbage().size() && truncatedSegment(latest) == null));
     }
 
@@ -206,9 +214,14 @@ final class StreamMaintenance {
     // ---- rewrites
 
     private Promise<StreamMetadata> trim(StreamMetadataHandle handle, StreamMetadata stream, Oversized oversized) {
-        if (indivisible.getIfPresent(oversized) != null || !canRewrite(stream, oversized.segment())) {
+        if (indivisible.getIfPresent(oversized) != null || !canTrim(stream, oversized.segment())) {
             return loop.completed(stream);
         }
+        return restore.unlessRestoring(stream, () -> keepNewest(handle, stream, oversized), loop);
+    }
+
+    private Promise<StreamMetadata> keepNewest(
+            StreamMetadataHandle handle, StreamMetadata stream, Oversized oversized) {
         return rewriter(handle, stream, oversized.segment())
                 .keepNewest(oversized.keepBytes(), oversized.excessBytesMax() / 2)
                 .thenApply(trimmed -> {
@@ -229,8 +242,9 @@ final class StreamMaintenance {
      */
     private Promise<StreamMetadata> freeTruncated(StreamMetadataHandle handle, StreamMetadata stream) {
         SegmentInfo segment = truncatedSegment(stream);
-        return segment != null && canRewrite(stream, segment)
-                ? rewriter(handle, stream, segment).keepNothing()
+        return segment != null && canTrim(stream, segment)
+                ? restore.unlessRestoring(
+                        stream, () -> rewriter(handle, stream, segment).keepNothing(), loop)
                 : loop.completed(stream);
     }
 
@@ -245,27 +259,43 @@ final class StreamMaintenance {
         return truncated && (segment.state() == SegmentInfo.State.CLOSED || segment.equals(last)) ? segment : null;
     }
 
-    private static boolean canRewrite(StreamMetadata stream, SegmentInfo segment) {
+    private static boolean canTrim(StreamMetadata stream, SegmentInfo segment) {
         int index = stream.segments().indexOf(segment);
-        return index >= 0
-                && index + stream.garbage().size() < GARBAGE_BACKLOG_MAX
-                && StreamMetadataFormat.writable(stream);
+        return index >= 0 && stream.rewriteWorker() == null && canRewrite(stream, index + 1);
+    }
+
+    /** Returns whether a rewrite may start that turns {@code segments} segments into garbage. */
+    static boolean canRewrite(StreamMetadata stream, int segments) {
+        return segments + stream.garbage().size() <= GARBAGE_BACKLOG_MAX && StreamMetadataFormat.writable(stream);
     }
 
     private Promise<StreamMetadata> cancelRewrite(StreamMetadataHandle handle, StreamMetadata stream) {
         LedgerId copy = stream.rewriteLedger();
-        return copy == null
+        if (copy == null) {
+            return loop.completed(stream);
+        }
+        String worker = stream.rewriteWorker();
+        Promise<Boolean> live = worker == null
+                ? loop.completed(false)
+                : metaStore
+                        .getLinearizable(layout.workers() + "/" + worker, loop)
+                        .thenApply(node -> node != null);
+        return live.thenCompose(spared -> spared
                 ? loop.completed(stream)
-                : change(handle, stream, mutations.cancelRewrite(copy, clock.latestMillis()));
+                : change(handle, stream, mutations.cancelRewrite(copy, clock.latestMillis())));
     }
 
     private SegmentRewriter rewriter(StreamMetadataHandle handle, StreamMetadata stream, SegmentInfo segment) {
-        return new SegmentRewriter(layout.root(), stream, segment, handle, ledgers, mutations, clock, loop);
+        Replacement trim = new Replacement(mutations, stream, List.of(segment), ReplacementUse.USE_TRIM, null);
+        return new SegmentRewriter(layout.root(), trim, handle, ledgers, bytes -> loop.completed(null), clock, loop);
     }
 
     private Promise<StreamMetadata> change(StreamMetadataHandle handle, StreamMetadata stream, Mutation mutation) {
         return mutation.done(stream)
                 ? loop.completed(stream)
-                : handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
+                : restore.unlessRestoring(
+                        stream,
+                        () -> handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true),
+                        loop);
     }
 }

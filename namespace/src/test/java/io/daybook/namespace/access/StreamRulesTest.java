@@ -6,8 +6,11 @@ import static io.daybook.namespace.access.Permission.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.namespace.StreamName;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
+import io.daybook.stream.StreamId;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -32,6 +35,17 @@ class StreamRulesTest {
         assertThat(rules.permit(ALICE, READ, "orders")).isFalse();
         assertThat(rules.permit(ALICE, DESCRIBE, "orders")).isTrue();
         assertThat(rules.permit(BOB, APPEND, "orders")).isFalse();
+    }
+
+    @Test
+    void opensARestoredStreamOnlyToAdministrators() {
+        StreamRules rules =
+                rules(new Rule("*", "", Set.of(READ)), new Rule("bob", "", EnumSet.allOf(Permission.class)));
+        String restored = StreamName.ofRestored(new StreamId(7)).value();
+
+        assertThat(rules.permit(ALICE, READ, restored)).isFalse();
+        assertThat(rules.permit(ALICE, READ, "_restored/notes")).isTrue();
+        assertThat(rules.permit(BOB, READ, restored)).isTrue();
     }
 
     @Test

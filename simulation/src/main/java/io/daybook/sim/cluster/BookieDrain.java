@@ -4,6 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.repair.Drain;
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
@@ -32,6 +33,7 @@ final class BookieDrain {
     private @Nullable RepairAccess access;
     private Drain.@Nullable Remaining remaining;
     private int emptyPolls;
+    private boolean suspended;
 
     /** Starts the drain. {@code whenEmpty} runs once no ledger's metadata lists the bookie. */
     BookieDrain(SimCluster cluster, ClusterBookie bookie, Runnable whenEmpty) {
@@ -48,14 +50,27 @@ final class BookieDrain {
         return polls.isClosed();
     }
 
+    BookieId bookie() {
+        return bookie.id();
+    }
+
+    /** An operator does not remove a bookie during a restore. */
+    void suspend(boolean on) {
+        suspended = on;
+        emptyPolls = 0;
+    }
+
     private Promise<Void> poll() {
+        if (suspended) {
+            return loop.completed(null);
+        }
         return connect()
                 .thenCompose(opened -> new OperatorCommandStore(opened.store(), cluster.layout())
                         .update(bookie.id(), commands -> commands.withReadOnly(true), loop)
                         .thenCompose(updated -> new Drain(opened, bookie.id()).step(false)))
                 .thenAccept(found -> {
                     remaining = found;
-                    emptyPolls = found.ledgers() == 0 && found.certain() ? emptyPolls + 1 : 0;
+                    emptyPolls = found.ledgers() == 0 && found.certain() && !suspended ? emptyPolls + 1 : 0;
                     if (emptyPolls == EMPTY_POLLS) {
                         polls.close();
                         Objects.requireNonNull(access).close();

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterFaults {
     private static final long SECOND = 1_000_000_000L;
+    private static final int FAULT_KINDS = 10;
+    private static final int TRANSIENT_FAULT_KINDS = 7;
 
     private final SimCluster cluster;
     private final SimWorld world;
@@ -74,6 +76,15 @@ final class ClusterFaults {
 
     /** Injects one random fault. */
     void injectFault() {
+        injectFault(FAULT_KINDS);
+    }
+
+    /** Injects a fault after which every bookie returns with its data. */
+    void injectTransientFault() {
+        injectFault(TRANSIENT_FAULT_KINDS);
+    }
+
+    private void injectFault(int kinds) {
         ClusterBookie bookie =
                 cluster.bookies().get(random.below(cluster.bookies().size()));
         ClusterProxy proxy =
@@ -82,7 +93,7 @@ final class ClusterFaults {
         SimNode server = random.flip() ? target.node() : proxy.node();
         long nanos = random.magnitude(SECOND / 10, 60 * SECOND);
         Duration skew = Duration.ofMinutes(random.magnitude(10, 1_000_000)).multipliedBy(random.flip() ? 1 : -1);
-        int kind = random.below(10);
+        int kind = random.below(kinds);
         if (!world.happens("strike")) {
             return;
         }

@@ -1,5 +1,7 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.client.NamespaceConfig;
@@ -7,21 +9,35 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
+import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.SimForwarder;
 import io.daybook.sim.stream.SimProxyLinks;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A proxy with its janitor on a simulated node. It starts again whenever its node restarts. */
 final class ClusterProxy {
+    private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
+
     private final SimCluster cluster;
     private final SimNode node;
     private final SimRandom random;
     private @Nullable OwnedStreams streams;
+    private @Nullable StreamService service;
     private int generation;
 
     ClusterProxy(SimCluster cluster, SimNode node) {
@@ -39,14 +55,52 @@ final class ClusterProxy {
         return node.name();
     }
 
-    /** Returns the service that appends, or null while the proxy is down or starting. */
+    /** Returns the streams that the proxy owns, or null while the proxy is down or starting. */
     @Nullable
     OwnedStreams streams() {
         return node.alive() ? streams : null;
     }
 
+    /** Returns the service behind all protocols, or null while the proxy is down or starting. */
+    @Nullable
+    StreamService service() {
+        return node.alive() ? service : null;
+    }
+
+    /** A request that gets no response, because its proxy stops, times out. */
+    private <T> CompletableFuture<T> forward(
+            String to, Function<StreamService, CompletableFuture<T>> request, int sender) {
+        SimWorld world = node.world();
+        CompletableFuture<T> response = new CompletableFuture<>();
+        BiConsumer<@Nullable T, @Nullable Throwable> respond =
+                (result, failure) -> world.later(random.magnitude(100_000, 10_000_000), () -> {
+                    if (!node.alive() || generation != sender) {
+                        return;
+                    }
+                    if (failure == null) {
+                        response.complete(result);
+                    } else {
+                        response.completeExceptionally(Futures.cause(failure));
+                    }
+                });
+        world.later(random.magnitude(100_000, 10_000_000), () -> {
+            StreamService other = cluster.proxy(to).service();
+            if (other == null) {
+                respond.accept(null, new StreamException.Unavailable(Outcome.NOT_APPLIED, to + " is down", null));
+            } else {
+                request.apply(other).whenComplete(world.checked(respond));
+            }
+        });
+        world.later(
+                FORWARD_TIMEOUT.toNanos(),
+                () -> respond.accept(
+                        null, new StreamException.Unavailable(Outcome.UNKNOWN, to + " does not respond", null)));
+        return response;
+    }
+
     void start() {
         streams = null;
+        service = null;
         int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
             Duration idleRelease = random.below(4) == 0 ? Duration.ofSeconds(1) : Duration.ofDays(1);
@@ -56,7 +110,20 @@ final class ClusterProxy {
                     address(),
                     address -> cluster.proxy(address).streams(),
                     () -> node.alive() && generation == thisGeneration);
-            streams = new OwnedStreams(client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
+            OwnedStreams owned =
+                    new OwnedStreams(client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
+            SharedTails tails = new SharedTails(
+                    client.namespace(), client.loops(), ProxyMemory.of(DataSize.mebibytes(64), node.clock()));
+            streams = owned;
+            service = new StreamService(
+                    new ProxyComponents(client.namespace(), owned, tails, client.loops()),
+                    new SimForwarder(new SimForwarder.Link() {
+                        @Override
+                        public <T> CompletableFuture<T> send(
+                                String to, Function<StreamService, CompletableFuture<T>> request) {
+                            return forward(to, request, thisGeneration);
+                        }
+                    }));
             startJanitor(client);
         });
     }

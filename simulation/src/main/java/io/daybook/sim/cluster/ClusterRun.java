@@ -1,10 +1,14 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.ledger.BookieId;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -23,6 +27,8 @@ final class ClusterRun {
      */
     private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(70);
 
+    private static final Duration MERGE_TIMEOUT = Duration.ofMinutes(3);
+    private static final Duration MERGE_POLL_INTERVAL = Duration.ofMillis(5);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /**
@@ -47,15 +53,20 @@ final class ClusterRun {
     /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
 
+    /** Whether ZooKeeper's own files are restored, instead of a backup. */
+    private final boolean restoresFiles;
+
     private @Nullable MetadataRestore restored;
+    private @Nullable BackupRestore reconciled;
 
     ClusterRun(SimWorld world) {
         this.world = world;
         this.random = world.random("cluster run");
         this.cluster = new SimCluster(world);
         this.operator = new Operator(cluster, catalog);
-        this.restoreStep = random.below(4) == 0 ? random.below(STEPS) : -1;
-        this.faults = new ClusterFaults(cluster, restoreStep < 0);
+        this.restoreStep = random.flip() ? random.below(STEPS) : -1;
+        this.restoresFiles = restoreStep >= 0 && random.below(4) == 0;
+        this.faults = new ClusterFaults(cluster, !restoresFiles);
         this.storage = new StorageChecks(cluster);
         this.streams = new StreamChecks(cluster, catalog, "checker");
     }
@@ -76,20 +87,26 @@ final class ClusterRun {
             faults.startBackgroundFaults();
         }
         for (int step = 0; step < STEPS; step++) {
-            if (step == restoreStep && world.happens("restore")) {
-                backUpAndRestore();
+            boolean again = reconciled != null && random.below(STEPS * 2) == 0;
+            if ((step == restoreStep || again) && world.happens("restore")) {
+                if (restoresFiles) {
+                    restoreFiles();
+                } else if (!restoreBackup()) {
+                    return;
+                }
             }
             step(Duration.ofSeconds(20));
         }
         faults.end();
         if (restored != null) {
             restartProxies();
+            checkForgottenLedgers(restored);
+        }
+        if (reconciled != null) {
+            reconciled.resumeCollection();
         }
         checkRecovery();
         checkAppends();
-        if (restored != null) {
-            checkForgottenLedgers(restored);
-        }
         checkSpace();
     }
 
@@ -128,7 +145,79 @@ final class ClusterRun {
         }
     }
 
-    private void backUpAndRestore() {
+    /** Returns false if records were lost, which ends the run. */
+    private boolean restoreBackup() {
+        if (random.below(6) == 0) {
+            pauseDuringMerge();
+        }
+        BackupRestore restore = new BackupRestore(cluster, catalog);
+        for (long steps = random.between(0, 12); steps > 0; steps--) {
+            step(Duration.ofSeconds(20));
+            if (random.below(4) == 0) {
+                // Long enough for merges, repairs, and the deletion of ledgers.
+                world.runFor(Duration.ofSeconds(random.between(30, 400)));
+            }
+        }
+        BookieDrain drain = faults.drain();
+        if (drain != null) {
+            drain.suspend(true);
+        }
+        List<BookieId> drained = drain != null && drain.isDone() ? List.of(drain.bookie()) : List.of();
+        int variant = random.below(8);
+        if (variant == 0) {
+            faults.end();
+            importers.values().forEach(Importer::stop);
+            new LossyRestore(cluster, catalog, streams).run(restore, anyBookies(), drained);
+            return false;
+        }
+        restore.loseAndLoad(Duration.ofNanos(random.magnitude(100_000_000, 60_000_000_000L)));
+        if (variant == 1) {
+            List<ClusterBookie> unreachable = anyBookies();
+            unreachable.forEach(bookie -> world.network().cutBoth(bookie.node().name(), RestoreTool.NODE));
+            restore.checkFails(drained);
+            unreachable.forEach(bookie -> world.network().healBoth(bookie.node().name(), RestoreTool.NODE));
+        } else if (random.flip()) {
+            faults.injectTransientFault();
+        }
+        ClusterBookie victim = faults.victim();
+        restore.reconcileAll(drained, victim != null && victim.isRetired());
+        restartProxies();
+        operator.repeatLostChanges(restore.heads());
+        Catalog.NAMES.forEach(name -> catalog.endChange(name, catalog.find(name)));
+        if (drain != null) {
+            drain.suspend(false);
+        }
+        reconciled = restore;
+        return true;
+    }
+
+    /** Leaves small segments, and pauses the proxies as soon as one of them has begun a replacement. */
+    private void pauseDuringMerge() {
+        operator.fragment(anyName());
+        long deadline = world.now() + MERGE_TIMEOUT.toNanos();
+        while (world.now() < deadline
+                && catalog.streams().values().stream()
+                        .map(cluster::stored)
+                        .noneMatch(stream -> stream != null && stream.hasRewriteLedgerId())) {
+            world.runFor(MERGE_POLL_INTERVAL);
+        }
+        cluster.proxies().stream()
+                .map(ClusterProxy::node)
+                .filter(SimNode::alive)
+                .forEach(node -> node.pause(Duration.ofSeconds(1)));
+    }
+
+    /** Returns at least an ack quorum of the bookies that have not left. */
+    private List<ClusterBookie> anyBookies() {
+        List<ClusterBookie> chosen = new ArrayList<>(cluster.bookies());
+        chosen.removeIf(ClusterBookie::isRetired);
+        for (long count = random.between(2, 3); chosen.size() > count; ) {
+            chosen.remove(random.below(chosen.size()));
+        }
+        return chosen;
+    }
+
+    private void restoreFiles() {
         MetadataRestore restore = new MetadataRestore(cluster, catalog);
         for (long steps = random.between(1, 5); steps > 0; steps--) {
             step(Duration.ofSeconds(5));
@@ -154,7 +243,7 @@ final class ClusterRun {
 
     private void command(String name) {
         String other = anyName();
-        int kind = random.below(7);
+        int kind = random.below(9);
         if (!world.happens("command")) {
             return;
         }
@@ -173,6 +262,8 @@ final class ClusterRun {
             }
             case 4 -> operator.truncate(name);
             case 5 -> operator.limitRetention(name);
+            case 6 -> operator.fragment(name);
+            case 7 -> operator.changeReplication(name);
             default -> operator.recoverOpenSegment(name);
         }
     }
@@ -219,27 +310,22 @@ final class ClusterRun {
         world.runFor(SimCluster.ABSENCE_CONFIRMATION.multipliedBy(3));
         restore.checkIds(faults.victim());
         restore.checkCopies(faults.victim());
-        operator.resumeGarbageCollection();
+        RestoreTool tool = new RestoreTool(cluster);
+        tool.reconcile(RestoreOptions.immediate(false));
+        operator.deleteNewerStreams();
+        tool.resumeCollection();
     }
 
     private void checkSpace() {
-        await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
+        await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
         streams.checkRecords();
         if (random.below(4) == 0) {
             Catalog.NAMES.forEach(operator::delete);
-            await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
-            if (restored == null) {
+            await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
+            if (restored == null && reconciled == null) {
                 await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
             }
         }
-    }
-
-    private Set<Long> neededLedgers() {
-        Set<Long> needed = streams.segmentLedgers();
-        if (restored != null) {
-            needed.addAll(restored.possibleOrphans());
-        }
-        return needed;
     }
 
     private @Nullable String busyImporter() {

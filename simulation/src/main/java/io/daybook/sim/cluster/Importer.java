@@ -1,14 +1,15 @@
 package io.daybook.sim.cluster;
 
 import io.daybook.base.exec.Futures;
-import io.daybook.proxy.owned.OwnedStreams;
-import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.service.Appended;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * a second time much later.
  */
 final class Importer {
+    private static final Caller CALLER = Caller.unrestricted("importer");
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration BACKOFF = Duration.ofMillis(500);
 
@@ -92,10 +94,12 @@ final class Importer {
     private void send(ClusterProxy proxy) {
         TrackedStream stream = catalog.find(name);
         if (stream == null || stopped) {
+            // The response to an earlier attempt must no longer count.
+            attempt++;
             remaining = 0;
             return;
         }
-        OwnedStreams service = proxy.streams();
+        StreamService service = proxy.service();
         sendLater((service == null ? BACKOFF : TIMEOUT).toNanos());
         if (service == null) {
             return;
@@ -106,7 +110,7 @@ final class Importer {
         boolean firstAttempt = undecidedSince.putIfAbsent(sequence, sentNanos) == null;
         boolean byId = random.flip();
         BooleanSupplier certain = byId ? () -> true : catalog.unchanged(name);
-        Target target = new Target(name, byId ? stream.handle().id().value() : 0, "");
+        StreamRef target = byId ? StreamRef.of(name, stream.handle().id()) : StreamRef.named(name);
         if (byId && random.below(10) == 0) {
             world.later(random.magnitude(1_000_000, 60_000_000_000L), () -> duplicate(target, stream, sequence));
         }
@@ -121,7 +125,8 @@ final class Importer {
             if (firstAttempt) {
                 undecidedSince.remove(sequence);
             }
-            stream.add(new Acknowledgement(producer, sequence, result.firstOffset(), sentNanos, world.now()));
+            stream.add(new Acknowledgement(
+                    producer, sequence, result.firstOffset(), sentNanos, world.now(), result.duplicate()));
             attempt++;
             if (--remaining > 0) {
                 sendLater(random.magnitude(1_000_000, pauseNanosMax));
@@ -130,16 +135,20 @@ final class Importer {
     }
 
     private CompletableFuture<AppendResult> request(
-            OwnedStreams service, Target target, TrackedStream stream, long sequence) {
-        return service.append(
-                target,
-                List.of(LogRecord.of(stream.payload(producer, sequence))),
-                AppendOptions.DEFAULT.withProducer(new ProducerSequence(ProducerSequence.idOf(producer), 0, sequence)));
+            StreamService service, StreamRef target, TrackedStream stream, long sequence) {
+        return service.writes()
+                .append(
+                        CALLER,
+                        target,
+                        List.of(stream.record(producer, sequence)),
+                        AppendOptions.DEFAULT.withProducer(
+                                new ProducerSequence(ProducerSequence.idOf(producer), 0, sequence)))
+                .thenApply(Appended::result);
     }
 
     /** Delivers a request again. Its sender no longer waits for the response. */
-    private void duplicate(Target target, TrackedStream stream, long sequence) {
-        OwnedStreams service = anyProxy().streams();
+    private void duplicate(StreamRef target, TrackedStream stream, long sequence) {
+        StreamService service = anyProxy().service();
         if (service != null && !stopped) {
             request(service, target, stream, sequence).whenComplete((result, failure) -> world.checkForBug(failure));
         }

@@ -19,7 +19,9 @@ enum Invariant {
     /** Once faults end, expired, truncated and deleted data is removed from the bookies. */
     SPACE_FREED("H7"),
     /** After a restore, no ledger id is reused, and bookies keep the ledgers that the restored metadata lacks. */
-    RESTORE_SAFE("H8");
+    RESTORE_SAFE("H8"),
+    /** A restore fails while an ack quorum of bookies is down or has lost data, and otherwise reports no loss in a stream that was never truncated. */
+    LOSS_REPORTED("H9");
 
     private final String code;
 

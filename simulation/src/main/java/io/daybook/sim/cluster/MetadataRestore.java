@@ -11,12 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs up the metadata store, restores it later, and checks how the bookies treat the ledgers that are missing from
+ * Copies the metadata store's own files, restores them later, and checks how the bookies treat the ledgers that are missing from
  * the backup.
  */
 final class MetadataRestore {
@@ -34,7 +33,7 @@ final class MetadataRestore {
     private final SimMetadata.Backup backup;
     private final long backupNanos;
     private final SortedMap<String, TrackedStream> streamsInBackup;
-    private final Set<Long> openInBackup = new TreeSet<>();
+
     private final List<Copy> forgottenCopies = new ArrayList<>();
 
     /**
@@ -53,19 +52,6 @@ final class MetadataRestore {
         this.backup = world.metadata().backup();
         this.backupNanos = world.now();
         this.streamsInBackup = catalog.streams();
-        cluster.ledgers().forEach((ledger, metadata) -> {
-            if (!metadata.closed()) {
-                openInBackup.add(ledger);
-            }
-        });
-    }
-
-    /**
-     * Returns the ledgers that may exist in the backup without being listed by their stream yet. If such a ledger
-     * received entries after the backup, the janitor keeps it and leaves the decision to an operator.
-     */
-    Set<Long> possibleOrphans() {
-        return openInBackup;
     }
 
     /**
@@ -129,7 +115,7 @@ final class MetadataRestore {
      * A surviving owner's change may not fit the restored metadata of its stream. {@link StreamMetadataHandle} expects
      * this, and rejects the change without storing it.
      */
-    private static boolean isRejectedChange(Throwable failure) {
+    static boolean isRejectedChange(Throwable failure) {
         return failure instanceof BrokenInvariantException
                 && Stream.of(failure.getStackTrace())
                         .limit(2)

@@ -5,21 +5,29 @@ import io.daybook.base.exec.Futures;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
-import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.RestoreReport;
-import io.daybook.ledger.metadata.RestoreReports;
-import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.Replication;
+import io.daybook.namespace.StreamName;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -35,18 +43,20 @@ final class Operator {
 
     private static final Duration BACKOFF = Duration.ofSeconds(1);
     private static final int ATTEMPTS_MAX = 300;
+    private static final int FRAGMENTS = 18;
 
     private final SimWorld world;
     private final SimRandom random;
-    private final ClusterLayout layout;
+
     private final Catalog catalog;
     private final SimCluster.Client client;
     private final int recordBytes;
+    private int fragmentations;
 
     Operator(SimCluster cluster, Catalog catalog) {
         this.world = cluster.world();
         this.random = world.random("operator");
-        this.layout = cluster.layout();
+
         this.catalog = catalog;
         this.client = world.await(cluster.connect(cluster.newNode("operator")));
         // Under bulk load, an entry holds several records, and must still fit into a journal file.
@@ -64,6 +74,7 @@ final class Operator {
         }
         StreamConfig config = StreamConfig.DEFAULT
                 .withCodec(Codec.NONE)
+                .withEventTimes(random.flip())
                 .withRetention(anyRetention())
                 .withSegmentSizeMax(random.flip() ? DataSize.kibibytes(64) : DataSize.gibibytes(1));
         catalog.beginChange(name);
@@ -74,7 +85,7 @@ final class Operator {
                         .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
                                 ? client.namespace().open(name)
                                 : CompletableFuture.failedFuture(failure)));
-        catalog.endChange(name, new TrackedStream(stream, config.retention(), recordBytes));
+        catalog.endChange(name, new TrackedStream(stream, config, recordBytes));
     }
 
     private Retention anyRetention() {
@@ -140,6 +151,90 @@ final class Operator {
                 "configure " + name, () -> handle(name, stream).configure(config -> config.withRetention(next)));
     }
 
+    /** Changes the replication of a stream's later segments. */
+    void changeReplication(String name) {
+        TrackedStream stream = catalog.find(name);
+        Replication next = random.flip() ? new Replication(3, 2, 2) : new Replication(3, 3, 2);
+        if (stream != null) {
+            untilAcknowledged(
+                    "configure " + name, () -> handle(name, stream).configure(config -> config.withReplication(next)));
+        }
+    }
+
+    /** Takes a stream over, and leaves enough small segments for a merge, unless a fault interrupts that. */
+    void fragment(String name) {
+        TrackedStream stream = catalog.find(name);
+        if (stream == null) {
+            return;
+        }
+        String producer = "fragments-" + fragmentations++;
+        StreamWriter writer = null;
+        try {
+            writer = world.await(handle(name, stream).openWriter(WriterOptions.takingOver()));
+            for (long sequence = 0; sequence < FRAGMENTS; sequence++) {
+                long sentNanos = world.now();
+                AppendResult result =
+                        world.await(writer.append(List.of(stream.record(producer, sequence)), AppendOptions.DEFAULT));
+                stream.add(
+                        new Acknowledgement(producer, sequence, result.firstOffset(), sentNanos, world.now(), false));
+                world.await(writer.roll());
+            }
+        } catch (StreamException.Unavailable | StreamException.OwnershipLost | StreamException.Closed interrupted) {
+            world.note("operator", "interrupted", fragmentations, 0);
+        } finally {
+            if (writer != null) {
+                writer.close().whenComplete((done, failure) -> world.checkForBug(failure));
+            }
+        }
+    }
+
+    /**
+     * Repeats the changes that a restore has lost, until the streams are those of the catalog.
+     *
+     * @param heads the heads of the streams before the loss, by id
+     */
+    void repeatLostChanges(Map<StreamId, Long> heads) {
+        Map<StreamId, String> wanted = new HashMap<>();
+        catalog.streams().forEach((name, stream) -> wanted.put(stream.handle().id(), name));
+        SortedMap<String, LogStream> restored = new TreeMap<>();
+        for (String name : untilAcknowledged("list", () -> client.namespace().list(""))) {
+            LogStream stream =
+                    untilAcknowledged("open " + name, () -> client.namespace().open(name));
+            String next = wanted.get(stream.id());
+            if (next == null) {
+                untilAcknowledged("delete " + name, () -> ignoreMissing(stream.delete()));
+            } else {
+                untilAcknowledged("rename " + name, () -> ignoreMissing(stream.rename("moving-" + next)));
+                restored.put(next, client.namespace().stream("moving-" + next, stream.id(), OptionalLong.empty()));
+            }
+        }
+        restored.forEach(
+                (name, stream) -> untilAcknowledged("rename " + name, () -> ignoreMissing(stream.rename(name))));
+        catalog.streams().forEach((name, stream) -> {
+            if (restored.containsKey(name)) {
+                untilAcknowledged(
+                        "configure " + name,
+                        () -> handle(name, stream).configure(config -> config.withRetention(stream.retention())));
+                long head = heads.getOrDefault(stream.handle().id(), 0L);
+                untilAcknowledged("truncate " + name, () -> handle(name, stream).truncate(StartPosition.offset(head)));
+            } else if (stream.acknowledgedTail() > 0) {
+                throw Invariant.RESTORE_SAFE.violation(
+                        "%s has acknowledged records, but was not restored".formatted(stream));
+            }
+            catalog.endChange(name, restored.containsKey(name) ? stream : null);
+        });
+    }
+
+    /** Deletes the streams that a restore has created under generated names. */
+    void deleteNewerStreams() {
+        for (String name : untilAcknowledged("list", () -> client.namespace().list(""))) {
+            if (StreamName.isRestored(name)) {
+                untilAcknowledged(
+                        "delete " + name, () -> ignoreMissing(client.namespace().delete(name)));
+            }
+        }
+    }
+
     /** Recovers the open segment of a stream, as {@code ledger recover} does. This fences its writer. */
     void recoverOpenSegment(String name) {
         client.namespace()
@@ -149,15 +244,6 @@ final class Operator {
                         .forEach(segment -> client.ledgers()
                                 .openAndRecover(new LedgerId(segment.ledger()), OpenOptions.DEFAULT)
                                 .thenAccept(LedgerReader::close)));
-    }
-
-    /** Allows the bookies to delete the ledgers that the restored metadata lacks, as {@code cluster resume-gc} does. */
-    void resumeGarbageCollection() {
-        RestoreReports reports = new RestoreReports(client.store(), layout);
-        List<Versioned<RestoreReport>> reviewed = world.await(reports.list(client.loop()));
-        if (reviewed != null) {
-            world.await(reports.resumeCollection(reviewed, client.loop()));
-        }
     }
 
     /** Addresses a stream by name and id, as a request through a proxy does. */

@@ -18,11 +18,15 @@ import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.sim.SimClock;
+import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +35,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Five bookies and two proxies on simulated nodes. The intervals are short enough for all background maintenance to
@@ -49,6 +54,7 @@ final class SimCluster {
     private final SimWorld world;
     private final int clientLoops;
     private final ClusterLayout layout;
+    private final SimMetadata.Backup emptyMetadata;
     private final NamespaceConfig namespaceConfig;
     private final List<ClusterBookie> bookies = new ArrayList<>();
     private final List<ClusterProxy> proxies = new ArrayList<>();
@@ -71,6 +77,7 @@ final class SimCluster {
         this.world = world;
         this.clientLoops = clientLoops;
         SimRandom random = world.random("cluster");
+        this.emptyMetadata = world.metadata().backup();
         SimNode installer = world.node("installer");
         this.layout = world.await(
                 ClusterLayout.init(installer.metaStore(), URI, installer.entropy(), installer.loop("main")));
@@ -101,6 +108,11 @@ final class SimCluster {
         long trueMillis = SimClock.EPOCH_MILLIS + world.now() / 1_000_000;
         node.clock().step(Duration.ofMillis(trueMillis - node.clock().millis()));
         return node;
+    }
+
+    /** Replaces the metadata store with an empty one. */
+    void loseMetadata() {
+        world.metadata().restore(emptyMetadata);
     }
 
     SimWorld world() {
@@ -152,6 +164,15 @@ final class SimCluster {
         SortedMap<Long, LedgerMetadata> found = new TreeMap<>();
         collectLedgers("", found);
         return found;
+    }
+
+    /** Returns the node of a stream, read directly from the simulated store, or null. */
+    @Nullable
+    StreamRecord stored(TrackedStream stream) {
+        MetaStore.Node node = world.metadata()
+                .node(NamespaceLayout.of(namespaceConfig.streamRoot(), namespaceConfig.namespace()).stream(
+                        stream.handle().id()));
+        return node == null ? null : StreamMetadataFormat.parse(node.data());
     }
 
     private void collectLedgers(String directory, SortedMap<Long, LedgerMetadata> found) {

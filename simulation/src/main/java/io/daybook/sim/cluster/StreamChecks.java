@@ -119,21 +119,35 @@ final class StreamChecks {
     /** Reads all streams and checks every acknowledged record that has not been deleted. */
     void checkRecords() {
         catalog.streams().forEach((name, stream) -> {
-            SortedMap<Long, ReadRecord> records = readAll(name);
+            SortedMap<Long, ReadRecord> records =
+                    read(name, StartPosition.head(), describe(name).tail());
             checkNoDuplicates(stream, records.values());
             long head = describe(name).head();
             stream.acknowledgements().forEach(each -> checkRecord(stream, each, records, head));
         });
     }
 
-    private SortedMap<Long, ReadRecord> readAll(String name) {
+    /** Checks the acknowledged records from offset {@code from} to before {@code to}, whatever name the stream has now. */
+    void checkRange(TrackedStream stream, long from, long to) {
+        String name = world.await(namespace.list("")).stream()
+                .filter(each -> world.await(namespace.open(each))
+                        .id()
+                        .equals(stream.handle().id()))
+                .findFirst()
+                .orElseThrow(() -> Invariant.RECORD_STORED.violation(stream + " is gone"));
+        SortedMap<Long, ReadRecord> records = read(name, StartPosition.offset(from), to);
+        stream.acknowledgements().stream()
+                .filter(each -> each.offset() >= from && each.offset() < to)
+                .forEach(each -> checkRecord(stream, each, records, from));
+    }
+
+    private SortedMap<Long, ReadRecord> read(String name, StartPosition start, long tail) {
         SortedMap<Long, ReadRecord> records = new TreeMap<>();
-        long tail = describe(name).tail();
-        try (StreamReader reader = world.await(
-                namespace.openReader(name, StartPosition.head(), ReaderOptions.skipping(Gap.Reason.TRUNCATED)))) {
+        try (StreamReader reader =
+                world.await(namespace.openReader(name, start, ReaderOptions.skipping(Gap.Reason.TRUNCATED)))) {
             while (reader.offset() < tail) {
                 long offset = reader.offset();
-                world.await(reader.next(1_000, 1 << 20, READ_TIMEOUT))
+                world.await(reader.next((int) Math.min(1_000, tail - reader.offset()), 1 << 20, READ_TIMEOUT))
                         .forEach(each -> records.put(each.offset(), each));
                 if (reader.offset() == offset) {
                     throw Invariant.PROGRESS.violation("offset %d of stream %s cannot be read".formatted(offset, name));
@@ -167,7 +181,12 @@ final class StreamChecks {
         if (record == null && head > Math.max(0, acknowledged.offset())) {
             return;
         }
-        if (record == null || !record.text().equals(payload)) {
+        // The first request for a duplicate may have been built for an earlier stream of the same name.
+        long eventTime =
+                stream.record(acknowledged.producer(), acknowledged.sequence()).eventTime();
+        if (record == null
+                || !record.text().equals(payload)
+                || (!acknowledged.duplicate() && record.content().eventTime() != eventTime)) {
             throw Invariant.RECORD_STORED.violation("%s lacks %s".formatted(stream, acknowledged));
         }
         long nanos = (record.timestamp() - originMillis) * 1_000_000;

@@ -1,7 +1,9 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.Retention;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ final class TrackedStream {
     private final LogStream handle;
     private Retention retention;
     private final int recordBytes;
+    private final boolean eventTimes;
     private final SortedMap<String, List<Acknowledgement>> acknowledged = new TreeMap<>();
     private long truncatedBefore;
     private boolean deletionRequested;
@@ -34,11 +37,13 @@ final class TrackedStream {
      * @param offset the record's offset, or -1 for a duplicate whose offset the stream no longer knows
      * @param sentNanos the send time of the first request that may have stored the record
      */
-    record Acknowledgement(String producer, long sequence, long offset, long sentNanos, long receivedNanos) {}
+    record Acknowledgement(
+            String producer, long sequence, long offset, long sentNanos, long receivedNanos, boolean duplicate) {}
 
-    TrackedStream(LogStream handle, Retention retention, int recordBytes) {
+    TrackedStream(LogStream handle, StreamConfig config, int recordBytes) {
         this.handle = handle;
-        this.retention = retention;
+        this.retention = config.retention();
+        this.eventTimes = config.eventTimes();
         this.recordBytes = recordBytes;
     }
 
@@ -53,6 +58,21 @@ final class TrackedStream {
     /** Returns the content of a record. It depends only on the arguments, like a line of an imported file. */
     String payload(String producer, long sequence) {
         return producer + " " + sequence + " " + "x".repeat(recordBytes);
+    }
+
+    LogRecord record(String producer, long sequence) {
+        LogRecord record = LogRecord.of(payload(producer, sequence));
+        return eventTimes ? record.withEventTime(eventTime(sequence)) : record;
+    }
+
+    /** Event times are not in order. */
+    private static long eventTime(long sequence) {
+        return 1 + sequence * 7_919 % 1_000;
+    }
+
+    /** Returns the offset before which a command may have truncated the stream. */
+    long truncatedBefore() {
+        return truncatedBefore;
     }
 
     long nextSequence(String producer) {

@@ -3,32 +3,19 @@ package io.daybook.sim.stream;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loops;
-import io.daybook.proxy.http.Route;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
-import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.Caller;
-import io.daybook.proxy.service.Forwarder;
-import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
-import io.daybook.proxy.service.TailInfo;
-import io.daybook.proxy.service.WriteOperations;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
-import io.daybook.stream.AppendAttempt;
-import io.daybook.stream.AppendOptions;
-import io.daybook.stream.AppendResult;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
-import io.daybook.stream.StreamInfo;
-import io.daybook.stream.WriterCommand;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -87,7 +74,8 @@ final class SimProxies {
                             new Proxy(
                                     owned,
                                     new StreamService(
-                                            new ProxyComponents(namespace, owned, tails, loops), new Forwarding())));
+                                            new ProxyComponents(namespace, owned, tails, loops),
+                                            new SimForwarder(this::send))));
                 }));
     }
 
@@ -153,54 +141,5 @@ final class SimProxies {
 
     private long delayNanos() {
         return random.magnitude(100_000, 50_000_000);
-    }
-
-    private interface WriteRequest<T> {
-        CompletableFuture<T> send(WriteOperations writes, Caller caller, StreamRef stream);
-    }
-
-    private final class Forwarding implements Forwarder {
-        private <T> CompletableFuture<T> forward(Route route, WriteRequest<T> request) {
-            Caller caller = CALLER.forwarded(route.hops(), route.quotaName());
-            return send(
-                    route.address(),
-                    service -> request.send(service.writes(), caller, StreamRef.of(route.name(), route.id())));
-        }
-
-        @Override
-        public CompletableFuture<AppendResult> append(Route route, List<LogRecord> records, AppendOptions options) {
-            return forward(route, (writes, caller, stream) -> writes.append(caller, stream, records, options))
-                    .thenApply(Appended::result);
-        }
-
-        @Override
-        public CompletableFuture<TailInfo> tail(Route route) {
-            return forward(route, WriteOperations::tail);
-        }
-
-        @Override
-        public CompletableFuture<OptionalLong> lastSequence(Route route, long producer) {
-            return forward(route, (writes, caller, stream) -> writes.lastSequence(caller, stream, producer));
-        }
-
-        @Override
-        public CompletableFuture<OptionalLong> resolve(Route route, AppendAttempt attempt) {
-            return forward(route, (writes, caller, stream) -> writes.resolve(caller, stream, attempt));
-        }
-
-        @Override
-        public CompletableFuture<Long> fence(Route route, long fence) {
-            return forward(route, (writes, caller, stream) -> writes.fence(caller, stream, fence));
-        }
-
-        @Override
-        public CompletableFuture<Long> execute(Route route, WriterCommand command) {
-            return forward(route, (writes, caller, stream) -> writes.execute(caller, stream, command));
-        }
-
-        @Override
-        public CompletableFuture<StreamInfo> seal(Route route) {
-            return forward(route, (writes, caller, stream) -> writes.seal(caller, stream));
-        }
     }
 }

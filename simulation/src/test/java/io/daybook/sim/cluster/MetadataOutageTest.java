@@ -3,14 +3,19 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -40,6 +45,29 @@ class MetadataOutageTest {
         for (int i = 0; i < 20; i++) {
             append(writer);
         }
+    }
+
+    @Test
+    void repeatsTheRollOfAnIdleSegmentUntilALedgerCanBeCreated() {
+        LogStream stream = world.await(namespace.create("s"));
+        append(world.await(namespace.openWriter("s")));
+        List<BookieId> ensemble =
+                cluster.ledgers().values().iterator().next().fragments().get(0).bookies();
+        SimNode spare = cluster.bookies().stream()
+                .filter(bookie -> !ensemble.contains(bookie.id()))
+                .findFirst()
+                .orElseThrow()
+                .node();
+        spare.kill();
+        world.runFor(Duration.ofSeconds(30));
+        world.await(stream.configure(config -> config.withReplication(new Replication(5, 3, 2))));
+        world.runFor(Duration.ofSeconds(30));
+
+        spare.restart();
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(world.await(namespace.describe("s")).segments().get(0).state())
+                .isEqualTo("CLOSED");
     }
 
     private void append(StreamWriter writer) {

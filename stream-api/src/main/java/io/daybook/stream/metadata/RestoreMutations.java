@@ -3,11 +3,20 @@ package io.daybook.stream.metadata;
 import io.daybook.base.Internal;
 import io.daybook.ledger.LedgerId;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
+import io.daybook.stream.record.TailState;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +34,17 @@ public final class RestoreMutations {
      */
     private static final long SKIPPED_EPOCHS = 1_000_000;
 
+    /** More garbage would not fit into the stream's node. Further unused ledgers stay, until an operator deletes them. */
+    static final int GARBAGE_MAX = 10_000;
+
     private RestoreMutations() {}
 
-    /** Returns a stream's node from a backup without its owner, and held if the stream is active. */
+    /** Returns a stream's node from a backup without its owner, and held unless the stream is deleted. */
     public static byte[] hold(byte[] node) {
         StreamRecord.Builder stream =
                 StreamMetadataFormat.parse(node).toBuilder().clearOwner();
-        if (stream.getState() == StreamState.ACTIVE) {
+        if (stream.getState() != StreamState.DELETING) {
+            stream.setBackupEnd(stream.getTail().getNextOffset()).clearShortenedEnd();
             stream.getConfigBuilder().setWriters(AllowedWriters.NONE_UNTIL_RECONCILED);
         }
         return stream.build().toByteArray();
@@ -42,68 +55,171 @@ public final class RestoreMutations {
         return stream.stored().getConfig().getWriters() == AllowedWriters.NONE_UNTIL_RECONCILED;
     }
 
-    /** Adds an open segment after the last segment, which must have ended. */
-    public static Mutation append(long seq, LedgerId ledger, long epoch, long nowMillis) {
-        return new WhileHeld(
-                "append-segment",
-                current -> current.references(ledger),
-                current -> current.with(next -> {
-                    next.nextSeq = Math.max(current.nextSeq(), seq + 1);
-                    next.segments.add(
-                            SegmentInfo.next(seq, ledger, epoch, nowMillis).opened(current.endOfEnded()));
-                }));
-    }
+    /**
+     * A stream as the bookies have it.
+     *
+     * @param segments the ended segments
+     * @param seals whether the last segment seals the stream
+     * @param shortened whether the newest records may be lost
+     * @param unused the ledgers that become garbage
+     * @param highestEpoch the highest epoch in any ledger of the stream, and likewise {@code highestSeq} and {@code highestVersion}
+     */
+    public record Rebuilt(
+            List<SegmentInfo> segments,
+            long head,
+            TailState tail,
+            boolean seals,
+            List<LedgerId> unused,
+            long highestEpoch,
+            long highestSeq,
+            long highestVersion,
+            boolean shortened) {}
 
-    /** Repeats a lost truncation: makes {@code ledger} the only segment, open at {@code offset}. */
-    public static Mutation restartAt(long seq, LedgerId ledger, long epoch, long offset, long nowMillis) {
-        return new WhileHeld(
-                "restart",
-                current -> current.references(ledger) && current.endOfEnded() >= offset,
-                current -> current.with(next -> {
-                    for (SegmentInfo segment : current.segments()) {
-                        if (segment.seq() <= seq && !segment.ledger().equals(ledger)) {
-                            next.drop(segment, nowMillis, false);
+    /**
+     * Gives a held stream new segments, and releases it. Of a stream that is not held, only the ended segments are replaced.
+     *
+     * @param before the metadata from which {@code rebuilt} was derived
+     */
+    public static Mutation rebuild(StreamMetadata before, Rebuilt rebuilt, long garbageNotBefore) {
+        boolean held = isHeld(before);
+        List<SegmentInfo> replaced = before.segments().stream()
+                .filter(segment -> held || segment.ended())
+                .toList();
+        Predicate<StreamMetadata> done = current ->
+                held ? !isHeld(current) : Collections.indexOfSubList(current.segments(), rebuilt.segments()) == 0;
+        return new Restoring(
+                "rebuild",
+                current -> isHeld(current) == held && Collections.indexOfSubList(current.segments(), replaced) == 0,
+                done,
+                current -> {
+                    StreamMetadata listed = current.with(next -> {
+                        next.segments.subList(0, replaced.size()).clear();
+                        next.segments.addAll(0, rebuilt.segments());
+                        next.head = Math.max(current.head(), rebuilt.head());
+                        settle(current, rebuilt.unused(), garbageNotBefore, next);
+                        next.stored = next.stored.toBuilder()
+                                .setLastVersion(Math.max(next.stored.getLastVersion(), rebuilt.highestVersion()))
+                                .build();
+                        if (held) {
+                            next.tail = rebuilt.tail();
                         }
-                    }
-                    next.segments.removeIf(segment -> segment.seq() == seq);
-                    next.segments.add(
-                            0, SegmentInfo.next(seq, ledger, epoch, nowMillis).opened(offset));
-                    next.nextSeq = Math.max(current.nextSeq(), seq + 1);
-                    next.head = Math.max(current.head(), offset);
-                    next.tail = current.tail().at(offset);
+                        if (held && rebuilt.seals()) {
+                            next.state = LifeState.SEALED;
+                            next.sealedOffset = rebuilt.tail().nextOffset();
+                        }
+                    });
+
+                    return held
+                            ? release(rebuilt.highestEpoch(), rebuilt.highestSeq(), rebuilt.shortened())
+                                    .apply(listed)
+                            : listed;
+                });
+    }
+
+    /**
+     * Gives a held stream the first {@code count} segments of {@code rebuilt}, because one write cannot add any number of them. They must
+     * stand for all segments that the stream lists.
+     */
+    public static Mutation extend(StreamMetadata before, Rebuilt rebuilt, int count, long garbageNotBefore) {
+        List<SegmentInfo> first = rebuilt.segments().subList(0, count);
+        return new Restoring(
+                "extend",
+                current -> isHeld(current) && current.segments().equals(before.segments()),
+                current -> current.segments().equals(first),
+                current -> current.with(next -> {
+                    next.segments = new ArrayList<>(first);
+                    next.head = Math.max(current.head(), rebuilt.head());
+                    next.tail = current.tail().at(first.get(count - 1).endOffset());
+                    // A repeated reconciliation must find the other unused ledgers again.
+                    Set<LedgerId> listed =
+                            current.segments().stream().map(SegmentInfo::ledger).collect(Collectors.toSet());
+                    settle(
+                            current,
+                            rebuilt.unused().stream().filter(listed::contains).toList(),
+                            garbageNotBefore,
+                            next);
                 }));
     }
 
-    /** Removes a prepared segment from the stream. Its ledger does not become garbage, so its entries are kept. */
-    public static Mutation detach(SegmentInfo prepared) {
-        return new WhileHeld(
-                "detach-segment",
-                current -> !current.segments().contains(prepared),
-                current -> current.with(next -> next.segments.remove(prepared)));
+    /** Empties the rewrite slot, adds the garbage, and sets the features that the segments need. */
+    private static void settle(
+            StreamMetadata current, List<LedgerId> unused, long garbageNotBefore, StreamMetadata.Draft next) {
+        addGarbage(current, unused, garbageNotBefore, next);
+        next.stored =
+                next.stored.toBuilder().clearRewriteLedgerId().clearRewrite().build();
+        if (next.segments.stream().anyMatch(segment -> segment.lineage().isMerged())) {
+            StreamFeature.MERGE.setIn(next);
+        }
     }
 
-    /** Opens the stream to writers, with an epoch and segment numbers above the highest ones on the bookies. */
-    public static Mutation release(long highestEpoch, long highestSeq) {
-        return new WhileHeld(
+    private static void addGarbage(
+            StreamMetadata current, List<LedgerId> unused, long notBefore, StreamMetadata.Draft next) {
+        Set<LedgerId> added = new TreeSet<>(unused);
+        if (current.rewriteLedger() != null) {
+            added.add(current.rewriteLedger());
+        }
+        next.segments.forEach(segment -> added.remove(segment.ledger()));
+        next.garbage.forEach(garbage -> added.remove(garbage.ledger()));
+        added.stream()
+                .limit(Math.max(0, GARBAGE_MAX - next.garbage.size()))
+                .forEach(ledger -> next.garbage.add(new GarbageLedger(ledger, notBefore, false)));
+    }
+
+    /** Returns an offset that no cursor which is newer than the stream's last restored backup can have started before. */
+    public static OptionalLong backupEnd(StreamMetadata stream) {
+        return stream.stored().hasBackupEnd() ? OptionalLong.of(stream.stored().getBackupEnd()) : OptionalLong.empty();
+    }
+
+    /** Returns the offset from which the last restore may have given the offsets of lost records to new ones. */
+    public static OptionalLong shortenedEnd(StreamMetadata stream) {
+        return stream.stored().hasShortenedEnd()
+                ? OptionalLong.of(stream.stored().getShortenedEnd())
+                : OptionalLong.empty();
+    }
+
+    /**
+     * Opens the stream to writers, with an epoch and segment numbers above the highest ones on the bookies.
+     *
+     * @param shortened whether records after the ended segments may be lost
+     */
+    public static Mutation release(long highestEpoch, long highestSeq, boolean shortened) {
+        return new Restoring(
                 "release-hold",
+                RestoreMutations::isHeld,
                 current -> !isHeld(current),
                 current -> current.with(next -> {
-                    next.epoch = Math.max(current.epoch(), highestEpoch) + SKIPPED_EPOCHS;
-                    next.nextSeq = Math.max(current.nextSeq(), highestSeq + 1);
+                    next.epoch = current.segments().stream()
+                                    .mapToLong(SegmentInfo::epoch)
+                                    .reduce(Math.max(current.epoch(), highestEpoch), Math::max)
+                            + SKIPPED_EPOCHS;
+                    next.nextSeq = Math.max(
+                            current.nextSeq(),
+                            current.segments().stream()
+                                            .mapToLong(SegmentInfo::seq)
+                                            .reduce(highestSeq, Math::max)
+                                    + 1);
                     StreamRecord.Builder stored = current.stored().toBuilder();
                     stored.getConfigBuilder().setWriters(AllowedWriters.ANY);
+                    if (shortened) {
+                        stored.setShortenedEnd(Math.max(current.endOfEnded(), current.head()));
+                    }
                     next.stored = stored.build();
                 }));
     }
 
-    private record WhileHeld(String name, Predicate<StreamMetadata> effect, UnaryOperator<StreamMetadata> change)
+    private record Restoring(
+            String name,
+            Predicate<StreamMetadata> precondition,
+            Predicate<StreamMetadata> effect,
+            UnaryOperator<StreamMetadata> change)
             implements Mutation {
         @Override
         public @Nullable StreamException refusal(StreamMetadata metadata) {
-            return isHeld(metadata) || done(metadata)
+            return metadata.state() != LifeState.DELETING && (precondition.test(metadata) || done(metadata))
                     ? null
-                    : new StreamException.Invalid("another process has reconciled stream %s; run one restore at a time"
-                            .formatted(metadata.name()));
+                    : new StreamException.Invalid(
+                            "stream %s was changed during its reconciliation; run the command again, and only once at a time"
+                                    .formatted(metadata.name()));
         }
 
         @Override

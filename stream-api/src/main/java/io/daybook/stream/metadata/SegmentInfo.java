@@ -27,6 +27,7 @@ import io.daybook.ledger.LedgerId;
  * @param controlBytes the part of {@code bytes} that is known not to hold records, such as producer snapshots
  * @param maxEventTime the largest event time in this or an earlier segment; 0 until the segment is closed, and in a
  *     stream without event times
+ * @param lineage whether the ledger is the writer's, or replaces one or more segments
  * @hidden
  */
 @Internal
@@ -47,7 +48,8 @@ public record SegmentInfo(
         boolean closedByRecovery,
         long appendedByMillis,
         long controlBytes,
-        long maxEventTime) {
+        long maxEventTime,
+        Lineage lineage) {
 
     /** The value of an offset or entry id that is not known yet. */
     public static final long UNKNOWN = -1;
@@ -96,7 +98,8 @@ public record SegmentInfo(
                 closedByRecovery,
                 0,
                 0,
-                0);
+                0,
+                Lineage.ORIGINAL);
     }
 
     /** Creates a prepared segment, in state NEXT. */
@@ -128,11 +131,12 @@ public record SegmentInfo(
                 end.byRecovery(),
                 end.appendedByMillis() == 0 ? nowMillis : end.appendedByMillis(),
                 end.controlBytes(),
-                end.maxEventTime());
+                end.maxEventTime(),
+                lineage);
     }
 
-    /** Returns this segment with its remaining records in another ledger, which has the given {@code content}. */
-    SegmentInfo rewritten(LedgerId copy, SegmentEnding content) {
+    /** Returns the replacement of a run of segments that ends with this one. */
+    SegmentInfo replaced(LedgerId copy, SegmentEnding content, Lineage copyLineage) {
         return new SegmentInfo(
                 seq,
                 copy,
@@ -150,7 +154,31 @@ public record SegmentInfo(
                 false,
                 appendedByMillis,
                 content.controlBytes(),
-                content.maxEventTime());
+                content.maxEventTime(),
+                copyLineage);
+    }
+
+    /** Returns this ended segment with another end offset. A reader reports the offsets beyond its ledger as lost. */
+    public SegmentInfo endingAt(long end) {
+        return new SegmentInfo(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                end,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                appendedByMillis,
+                controlBytes,
+                maxEventTime,
+                lineage);
     }
 
     SegmentInfo appendedBy(long millis) {
@@ -171,11 +199,12 @@ public record SegmentInfo(
                 closedByRecovery,
                 millis,
                 controlBytes,
-                maxEventTime);
+                maxEventTime,
+                lineage);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */
-    SegmentInfo lost(long end, long nowMillis) {
+    public SegmentInfo lost(long end, long nowMillis) {
         return new SegmentInfo(
                 seq,
                 ledger,
@@ -193,7 +222,18 @@ public record SegmentInfo(
                 true,
                 ended() ? appendedByMillis : nowMillis,
                 controlBytes,
-                maxEventTime);
+                maxEventTime,
+                lineage);
+    }
+
+    /** Returns the first of the segment numbers that this segment stands for. */
+    public long firstSeq() {
+        return lineage.isMerged() ? lineage.firstSeq() : seq;
+    }
+
+    /** Returns a lower bound of the epochs in which the records were written. */
+    public long firstEpoch() {
+        return lineage.isMerged() ? lineage.firstEpoch() : epoch;
     }
 
     /** Returns the stored size of the records that can be read. */
@@ -227,7 +267,7 @@ public record SegmentInfo(
         OPEN,
         /** The segment has ended, and its records can be read. */
         CLOSED,
-        /** The records of the segment are lost. Only an operator's force-close creates this state. */
+        /** The records of the segment are lost. Only a force-close or a restore creates this state. */
         LOST;
 
         boolean ended() {

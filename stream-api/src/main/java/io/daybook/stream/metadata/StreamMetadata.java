@@ -83,12 +83,23 @@ public record StreamMetadata(
     }
 
     public @Nullable SegmentInfo segment(long seq) {
-        for (SegmentInfo segment : segments) {
-            if (segment.seq() == seq) {
-                return segment;
+        SegmentInfo found = covering(seq);
+        return found != null && found.seq() == seq ? found : null;
+    }
+
+    /** Returns segment {@code seq}, or the segment into which it was merged, or null. */
+    public @Nullable SegmentInfo covering(long seq) {
+        int low = 0;
+        int high = segments.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (segments.get(middle).seq() < seq) {
+                low = middle + 1;
+            } else {
+                high = middle;
             }
         }
-        return null;
+        return low < segments.size() && segments.get(low).firstSeq() <= seq ? segments.get(low) : null;
     }
 
     /**
@@ -124,6 +135,14 @@ public record StreamMetadata(
     /** Returns the ledger that is being filled to replace the ledger of a segment, or null. */
     public @Nullable LedgerId rewriteLedger() {
         return stored.hasRewriteLedgerId() ? new LedgerId(stored.getRewriteLedgerId()) : null;
+    }
+
+    /** Returns the id of the worker that fills {@link #rewriteLedger}, or null if there is none. */
+    public @Nullable String rewriteWorker() {
+        boolean current = stored.hasRewriteLedgerId()
+                && stored.hasRewrite()
+                && stored.getRewrite().getLedgerId() == stored.getRewriteLedgerId();
+        return current ? stored.getRewrite().getWorker() : null;
     }
 
     /**
@@ -253,7 +272,7 @@ public record StreamMetadata(
         State last = State.CLOSED;
         long seq = -1;
         for (SegmentInfo segment : segments) {
-            Check.state(segment.seq() > seq, "segment %s follows segment %s", segment.seq(), seq);
+            Check.state(segment.firstSeq() > seq, "segment %s follows segment %s", segment.seq(), seq);
             Check.state(
                     last.ended() || (last == State.OPEN && segment.state() == State.NEXT),
                     "%s follows a segment in state %s",

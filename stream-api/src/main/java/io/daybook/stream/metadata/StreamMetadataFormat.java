@@ -96,6 +96,12 @@ public final class StreamMetadataFormat {
                                         StreamRecordFormats.LATEST),
                         null);
             }
+            if (!StreamFeature.supported().containsAll(message.getFeaturesList())) {
+                throw new StreamException.Unsupported(
+                        "stream %s requires the features %s, of which this release lacks some; upgrade it"
+                                .formatted(new StreamId(message.getStreamId()), message.getFeaturesValueList()),
+                        null);
+            }
             Check.argument(
                     message.getPagesCount() == pages.size(),
                     "it has %s pages, not %s",
@@ -289,7 +295,8 @@ public final class StreamMetadataFormat {
                 descriptor.getClosedBy() == ClosedBy.BY_RECOVERY,
                 descriptor.getAppendedByMs(),
                 descriptor.getControlBytes(),
-                descriptor.getMaxEventTime());
+                descriptor.getMaxEventTime(),
+                new Lineage(descriptor.getVersion(), descriptor.getFirstSeq(), descriptor.getFirstEpoch()));
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
@@ -312,7 +319,10 @@ public final class StreamMetadataFormat {
                 .setClosedMs(segment.closedMillis())
                 .setAppendedByMs(segment.appendedByMillis())
                 .setControlBytes(segment.controlBytes())
-                .setMaxEventTime(segment.maxEventTime());
+                .setMaxEventTime(segment.maxEventTime())
+                .setVersion(segment.lineage().version())
+                .setFirstSeq(segment.lineage().firstSeq())
+                .setFirstEpoch(segment.lineage().firstEpoch());
         if (segment.startOffset() != SegmentInfo.UNKNOWN) {
             builder.setStartOffset(segment.startOffset());
         }

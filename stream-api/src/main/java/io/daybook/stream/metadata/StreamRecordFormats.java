@@ -7,11 +7,14 @@ import io.daybook.stream.metadata.proto.StreamRecordOrBuilder;
  * lowest format that describes it, and older releases can open all streams that use no newer feature.
  */
 final class StreamRecordFormats {
-    static final int LATEST = 3;
+    static final int LATEST = 4;
 
     private StreamRecordFormats() {}
 
     static int required(StreamRecordOrBuilder stream) {
+        if (stream.getFeaturesCount() > 0) {
+            return 4;
+        }
         // An older writer would append batches of version 1, which lack the largest event time.
         if (stream.getConfig().getEventTimes()) {
             return 3;

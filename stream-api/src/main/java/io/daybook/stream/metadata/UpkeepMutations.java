@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis) {
-    // The number of offsets to skip after a lost open segment, which is more than a segment can hold.
-    private static final long LOST_OFFSETS = 1L << 32;
+    /** The number of offsets to skip after a lost open segment, which is more than a segment can hold. */
+    public static final long LOST_OFFSETS = 1L << 32;
     // The maximum length of the garbage list. Further truncated segments stay listed until some ledgers have been
     // deleted.
     private static final int GARBAGE_MAX = 1_024;
@@ -62,13 +62,15 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /**
      * Truncates as {@link #truncate} does. Does nothing if the stream's retention has changed from {@code retention},
-     * from which the offset was computed.
+     * from which the offset was computed, or if the stream is held.
      */
     public Mutation expire(Retention retention, long offset, long nowMillis) {
         Mutation truncation = truncate(offset, nowMillis);
         return new MaintenanceMutation(
                 "expire",
-                current -> !current.config().retention().equals(retention) || truncation.done(current),
+                current -> !current.config().retention().equals(retention)
+                        || RestoreMutations.isHeld(current)
+                        || truncation.done(current),
                 truncation::apply);
     }
 
@@ -91,56 +93,29 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         return count;
     }
 
-    /** Registers the ledger of a rewrite. This cancels any earlier rewrite, whose ledger becomes garbage. */
-    public Mutation beginRewrite(LedgerId copy, long nowMillis) {
-        return new MaintenanceMutation(
-                "begin-rewrite",
-                current -> current.references(copy),
-                current -> withoutRewrite(current, nowMillis)
-                        .with(next -> next.stored = next.stored.toBuilder()
-                                .setRewriteLedgerId(copy.value())
-                                .build()));
-    }
-
-    /** Turns the ledger of an unfinished rewrite into garbage. */
+    /** Turns the ledger of an unfinished rewrite into garbage, unless the stream is held: it may have been committed after the backup. */
     public Mutation cancelRewrite(LedgerId copy, long nowMillis) {
         return new MaintenanceMutation(
                 "cancel-rewrite",
-                current -> !copy.equals(current.rewriteLedger()),
+                current -> !copy.equals(current.rewriteLedger()) || RestoreMutations.isHeld(current),
                 current -> withoutRewrite(current, nowMillis));
     }
 
-    private StreamMetadata withoutRewrite(StreamMetadata current, long nowMillis) {
+    StreamMetadata withoutRewrite(StreamMetadata current, long nowMillis) {
         LedgerId copy = current.rewriteLedger();
         return copy == null
                 ? current
                 : current.with(next -> {
-                    next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
-                    next.garbage.add(new GarbageLedger(copy, nowMillis + readGraceMillis, true));
+                    next.stored = next.stored.toBuilder()
+                            .clearRewriteLedgerId()
+                            .clearRewrite()
+                            .build();
+                    next.garbage.add(unused(copy, nowMillis));
                 });
     }
 
-    /**
-     * Replaces the ledger of {@code segment} with {@code copy}, and truncates the stream to the start of the copy. If
-     * the segment or the retention has changed since {@code before}, the rewrite is cancelled instead.
-     */
-    public Mutation finishRewrite(
-            StreamMetadata before, SegmentInfo segment, LedgerId copy, SegmentEnding content, long nowMillis) {
-        return new MaintenanceMutation("finish-rewrite", current -> !copy.equals(current.rewriteLedger()), current -> {
-            int index = current.segments().indexOf(segment);
-            if (index < 0
-                    || !current.config().retention().equals(before.config().retention())) {
-                return withoutRewrite(current, nowMillis);
-            }
-            return current.with(next -> {
-                for (SegmentInfo old : current.segments().subList(0, index + 1)) {
-                    next.drop(old, notBefore(old, nowMillis), !old.closedByRecovery());
-                }
-                next.segments.add(0, segment.rewritten(copy, content));
-                next.head = Math.max(current.head(), content.startOffset());
-                next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
-            });
-        });
+    GarbageLedger unused(LedgerId copy, long nowMillis) {
+        return new GarbageLedger(copy, nowMillis + readGraceMillis, true);
     }
 
     /** Sets {@link SegmentInfo#appendedByMillis} of the ended segments whose numbers are the keys of {@code times}. */
@@ -201,7 +176,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                         }));
     }
 
-    private long notBefore(SegmentInfo segment, long nowMillis) {
+    long notBefore(SegmentInfo segment, long nowMillis) {
         long read = nowMillis + readGraceMillis;
         return segment.closedByRecovery() ? Math.max(read, segment.closedMillis() + fencedDeleteDelayMillis) : read;
     }
@@ -252,6 +227,21 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         }
     }
 
+    /** Adds a ledger that the stream does not refer to, and that no writer can append to, to the garbage list. */
+    public Mutation discard(LedgerId ledger, long nowMillis) {
+        return new MaintenanceMutation(
+                "discard",
+                current -> current.references(ledger) || current.garbage().size() >= RestoreMutations.GARBAGE_MAX,
+                current -> current.with(next ->
+                        next.garbage.add(new GarbageLedger(ledger, nowMillis + fencedDeleteDelayMillis, false)))) {
+            /** The ledgers of a deleted stream are purged with its garbage. */
+            @Override
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                return null;
+            }
+        };
+    }
+
     /** Removes the {@code deleted} ledgers from the garbage list. */
     public static Mutation collected(Set<LedgerId> deleted) {
         return new MaintenanceMutation(
@@ -281,7 +271,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         };
     }
 
-    private static class MaintenanceMutation implements Mutation {
+    static class MaintenanceMutation implements Mutation {
         private final String name;
         private final Predicate<StreamMetadata> effect;
         private final UnaryOperator<StreamMetadata> change;

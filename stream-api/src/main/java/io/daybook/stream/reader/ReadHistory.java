@@ -56,7 +56,7 @@ final class ReadHistory {
 
     /**
      * Returns whether {@code newer} lacks records that the reader has already fetched. Without a restore this cannot
-     * happen: only truncation removes a segment that has records, and a segment always ends after its committed
+     * happen: only truncation removes records, and a segment always ends after its committed
      * records.
      */
     private boolean lacksFetchedRecords(StreamMetadata newer) {
@@ -64,7 +64,7 @@ final class ReadHistory {
         if (segment == null) {
             return false;
         }
-        SegmentInfo now = newer.segment(segment.seq());
+        SegmentInfo now = newer.covering(segment.seq());
         return isLost(segment, newer)
                 || (now == null ? newer.head() < fetchedEnd : now.ended() && now.endOffset() < fetchedEnd);
     }

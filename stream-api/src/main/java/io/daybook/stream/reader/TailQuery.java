@@ -119,9 +119,10 @@ public final class TailQuery {
 
     private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
         if (openSegments.isEmpty()) {
+            // The bookies that answered may know less than those that confirmed a truncation.
             result.complete(new Tail(
                     metadata,
-                    end,
+                    Math.max(end, metadata.head()),
                     openBytes,
                     end > metadata.config().initialOffset() ? OptionalLong.of(lastTxid) : OptionalLong.empty()));
             return;

@@ -17,6 +17,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ReaderAccount;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -546,12 +547,16 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                 locator.reset();
                 advance();
             }
-            case LOST_BEHIND ->
-                closeWith(new StreamException.DataLost(
-                        "stream %s has lost records before offset %d, as after a metadata restore, and their offsets can be used again; discard this reader's position and open a new reader"
-                                .formatted(newer.name(), readAhead.position()),
-                        true));
+            case LOST_BEHIND -> closeWith(new StreamException.DataLost(describeRollback(newer), true));
         }
+    }
+
+    /** Only the operator can tell whether {@code cluster restore} gets all records back. */
+    private String describeRollback(StreamMetadata newer) {
+        return (RestoreMutations.backupEnd(newer).isPresent()
+                        ? "stream %s was restored from a backup that lacks records before offset %d; once 'daybook cluster restore' has finished without a loss in this stream, open a new reader at the same position"
+                        : "stream %s has lost records before offset %d, as after a metadata restore, and their offsets can be used again; discard this reader's position and open a new reader")
+                .formatted(newer.name(), readAhead.position());
     }
 
     @Override

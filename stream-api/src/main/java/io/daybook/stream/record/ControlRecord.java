@@ -9,8 +9,10 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.proto.FenceBody;
 import io.daybook.stream.record.proto.NoopBody;
 import io.daybook.stream.record.proto.ProducerEntry;
+import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.record.proto.SealBody;
 import io.daybook.stream.record.proto.SegmentEndBody;
+import io.daybook.stream.record.proto.SegmentOrigin;
 import io.daybook.stream.record.proto.SegmentStartBody;
 import io.daybook.stream.record.proto.SnapshotBody;
 import io.netty.buffer.ByteBuf;
@@ -28,11 +30,32 @@ public sealed interface ControlRecord {
     /**
      * The first entry of every segment. It records the state that the segment continues from, so that the chain of
      * segments can be rebuilt from the ledgers alone.
+     *
+     * @param origin the default instance if an earlier release wrote the segment
+     * @param replacement the default instance, unless the ledger replaces other segments
      */
-    record SegmentStart(long streamId, long seq, long epoch, TailState from, List<ProducerEntry> producers)
+    record SegmentStart(
+            long streamId,
+            long seq,
+            long epoch,
+            TailState from,
+            List<ProducerEntry> producers,
+            SegmentOrigin origin,
+            ReplacementLabel replacement)
             implements ControlRecord {
         public SegmentStart {
             producers = List.copyOf(producers);
+        }
+
+        public SegmentStart(long streamId, long seq, long epoch, TailState from, List<ProducerEntry> producers) {
+            this(
+                    streamId,
+                    seq,
+                    epoch,
+                    from,
+                    producers,
+                    SegmentOrigin.getDefaultInstance(),
+                    ReplacementLabel.getDefaultInstance());
         }
 
         @Override
@@ -140,7 +163,9 @@ public sealed interface ControlRecord {
                                     b.getTxid(),
                                     b.getFence(),
                                     b.getMaxEventTime()),
-                            b.getProducersList());
+                            b.getProducersList(),
+                            b.getOrigin(),
+                            b.getReplacement());
                 }
                 case 2: {
                     SegmentEndBody b = SegmentEndBody.parseFrom(message);
@@ -169,8 +194,14 @@ public sealed interface ControlRecord {
 
     private static MessageLite message(ControlRecord control) {
         if (control instanceof SegmentStart s) {
-            return SegmentStartBody.newBuilder()
-                    .setStreamId(s.streamId())
+            SegmentStartBody.Builder body = SegmentStartBody.newBuilder();
+            if (s.origin().getSerializedSize() > 0) {
+                body.setOrigin(s.origin());
+            }
+            if (s.replacement().getVersion() > 0) {
+                body.setReplacement(s.replacement());
+            }
+            return body.setStreamId(s.streamId())
                     .setSeq(s.seq())
                     .setEpoch(s.epoch())
                     .setStartOffset(s.from().nextOffset())

@@ -3,6 +3,7 @@ package io.daybook.stream.writer;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.util.Optional;
@@ -10,7 +11,7 @@ import java.util.Optional;
 /**
  * Determines from the stream's metadata alone whether an append with an unknown outcome was stored. Within one
  * ownership epoch each offset is assigned to only one append, and all records of a segment were written in one epoch.
- * An append was therefore stored exactly if the segment that contains its offset has the append's epoch.
+ * An append was therefore stored exactly if the segment that contains its offset has the append's epoch. A merged segment can have several epochs, and then does not tell.
  */
 final class AttemptLookup {
     private AttemptLookup() {}
@@ -27,7 +28,16 @@ final class AttemptLookup {
         boolean stored = attempt.epoch() == env.mutations().epoch();
         if (offset < firstOffset) {
             // The offset belongs to a segment of an earlier owner.
-            stored = segmentContaining(offset, metadata, env).epoch() == attempt.epoch();
+            SegmentInfo segment = segmentContaining(offset, metadata, env);
+            stored = segment.firstEpoch() <= attempt.epoch() && attempt.epoch() <= segment.epoch();
+            if (stored && segment.firstEpoch() != segment.epoch()) {
+                throw new StreamException.Unavailable(
+                        Outcome.UNKNOWN,
+                        "cannot determine whether the append at offset %d of stream %s was stored: its segment was merged with those of other writers; read that offset"
+                                .formatted(offset, env.name()),
+                        null,
+                        true);
+            }
         }
         return stored ? Optional.of(new AppendResult(offset, offset + attempt.count() - 1, 0, true)) : Optional.empty();
     }

@@ -59,6 +59,11 @@ final class OwnerWatch {
         this.watch = env.metadataStore().watch(reads::trigger);
     }
 
+    /** Returns a lower bound of the stream's head. */
+    long head() {
+        return head;
+    }
+
     RollLimits limits() {
         return limits;
     }

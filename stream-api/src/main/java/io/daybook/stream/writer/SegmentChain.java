@@ -282,7 +282,7 @@ final class SegmentChain implements OwnerLease.Listener {
         env.metrics().segments.increment();
         segmentConfig = next.config();
         state = State.WRITING;
-        segment.sendStart();
+        segment.sendStart(watch.head());
         List<PendingBatch> resend = batchesToResend;
         batchesToResend = List.of();
         resend.forEach(segment::resend);
@@ -454,8 +454,9 @@ final class SegmentChain implements OwnerLease.Listener {
         SegmentWriter segment = segment();
         rollTimer = loop.schedule(nanos, () -> {
             if (segment == current && !hasEnded()) {
-                considerRoll();
+                // The timer is set first, because a roll that must wait replaces it with an earlier one.
                 considerRollIn(Math.max(segment.nanosToNextAge(loop.clock().nanos()), ROLL_RETRY_NANOS));
+                considerRoll();
             }
         });
     }

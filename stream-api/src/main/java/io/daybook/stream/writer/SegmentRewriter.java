@@ -1,56 +1,42 @@
 package io.daybook.stream.writer;
 
-import io.daybook.base.error.Check;
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Retry;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntry;
-import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
-import io.daybook.stream.metadata.SegmentEnding;
+import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.SegmentOrigins;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.UpkeepMutations;
-import io.daybook.stream.record.BatchStamp;
-import io.daybook.stream.record.ControlRecord;
-import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.TailState;
+import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.writer.SegmentRecovery.Tail;
-import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Frees the oldest records of a closed or lost segment by replacing its ledger with a smaller one. The new ledger has a
- * start marker, the remaining batches if there are any, and a snapshot of the producers. Readers and writers of all
- * versions see it as an ordinary segment.
+ * Carries out a {@link Replacement}: registers a new ledger, writes it, reads it back, and commits it. The ledger has a
+ * start marker, the remaining batches of the run if there are any, and a snapshot of the producers.
  *
  * <p>A rewrite does not need to own the stream. The stream's metadata names the new ledger before it is filled, so an
  * interrupted rewrite leaves no orphaned ledger.
  *
- * <p>Thread safety: confined to one loop. An instance rewrites one segment, once.
+ * <p>Thread safety: confined to one loop. An instance makes one attempt.
  */
 public final class SegmentRewriter {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Backoff WINDOW_BACKOFF = Backoff.exponential(Duration.ofMillis(1), Duration.ofMillis(100));
-    private static final int READ_ENTRIES_MAX = 1_000;
-    private static final long READ_BYTES_MAX = 4 << 20;
-    private static final ByteBufAllocator ALLOCATOR = ByteBufAllocator.DEFAULT;
 
     /**
      * A possible cut point, directly after {@code entry}.
@@ -61,31 +47,36 @@ public final class SegmentRewriter {
     private record Cut(long entry, long length, TailState state) {}
 
     private final String namespace;
+    private final Replacement replacement;
     private final StreamMetadata stream;
     private final SegmentInfo segment;
     private final StreamMetadataHandle metadataHandle;
     private final LedgerClient ledgers;
-    private final UpkeepMutations mutations;
+    private final LongFunction<Promise<Void>> pace;
     private final CheckedClock clock;
     private final Loop loop;
     private final OpenOptions options;
 
-    /** Prepares the rewrite of a closed or lost segment. The rewrite also truncates all earlier segments. */
+    /**
+     * Prepares a replacement.
+     *
+     * @param pace is called with the size of each read, and completes when the rewrite may continue
+     */
     public SegmentRewriter(
             String namespace,
-            StreamMetadata stream,
-            SegmentInfo segment,
+            Replacement replacement,
             StreamMetadataHandle metadataHandle,
             LedgerClient ledgers,
-            UpkeepMutations mutations,
+            LongFunction<Promise<Void>> pace,
             CheckedClock clock,
             Loop loop) {
         this.namespace = namespace;
-        this.stream = stream;
-        this.segment = segment;
+        this.replacement = replacement;
+        this.stream = replacement.before();
+        this.segment = replacement.last();
         this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
-        this.mutations = mutations;
+        this.pace = pace;
         this.clock = clock;
         this.loop = loop;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
@@ -105,15 +96,31 @@ public final class SegmentRewriter {
      */
     public Promise<StreamMetadata> keepNewest(long keepBytes, long gainBytesMin) {
         long lengthMax = segment.recordBytes() - keepBytes;
-        return loop.adopt(ledgers.open(segment.ledger(), options))
-                .thenCompose(source -> cutAfter(source, 0)
+        return withReader(
+                segment.ledger(),
+                source -> cutAfter(source, 0)
                         .thenCompose(start -> findCut(source, start, segment.lastEntry(), lengthMax))
                         .thenCompose(cut -> cut.length() < gainBytesMin
                                         || cut.state().nextOffset() == segment.startOffset()
                                 ? loop.completed(stream)
                                 : tail().thenCompose(tail -> replace(
-                                        cut.state(), tail, copy -> copy.appendBatches(source, cut.entry() + 1))))
-                        .whenComplete((done, failure) -> source.close()));
+                                        cut.state(),
+                                        tail,
+                                        copy -> copy.appendBatches(source, cut.entry() + 1, segment.lastEntry())))));
+    }
+
+    /** Copies all records of a run of closed segments, and completes with the stream's metadata. */
+    public Promise<StreamMetadata> keepAll() {
+        return withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
+                .thenCompose(start -> tail().thenCompose(tail -> replace(
+                        start.state(),
+                        tail,
+                        copy -> Async.forEach(
+                                loop,
+                                replacement.run(),
+                                1,
+                                each -> withReader(
+                                        each.ledger(), source -> copy.appendBatches(source, 1, each.lastEntry()))))));
     }
 
     private Promise<Tail> tail() {
@@ -148,165 +155,48 @@ public final class SegmentRewriter {
         });
     }
 
-    private Promise<StreamMetadata> replace(TailState from, Tail tail, Function<Copy, Promise<Void>> fill) {
+    private Promise<StreamMetadata> replace(
+            TailState from, Tail tail, Function<ReplacementLedger, Promise<Void>> fill) {
         var ledgerOptions =
                 SegmentLedgers.options(namespace, stream.id(), stream.config(), segment.seq(), segment.epoch());
-        return loop.adopt(ledgers.create(ledgerOptions.withLoop(loop))).thenCompose(ledger -> {
-            LedgerId id = ledger.ledger();
-            Copy copy = new Copy(ledger, from);
-            return change(mutations.beginRewrite(id, clock.latestMillis()))
-                    .thenCompose(begun -> copy.appendStart(tail))
-                    .thenCompose(done -> fill.apply(copy))
-                    .thenCompose(done -> copy.finish(tail))
-                    .thenCompose(content ->
-                            change(mutations.finishRewrite(stream, segment, id, content, clock.latestMillis())))
-                    .whenComplete((done, failure) -> {
-                        if (failure != null) {
-                            ledger.abandon();
-                        }
-                    });
-        });
+        return loop.adopt(ledgers.create(ledgerOptions.withLoop(loop)))
+                .thenCompose(ledger -> change(replacement.begin(ledger.ledger(), clock.latestMillis()))
+                        .thenCompose(begun -> ledger.ledger().equals(begun.rewriteLedger())
+                                ? fillAndCommit(
+                                        new ReplacementLedger(ledger, stream, segment, from, pace, loop),
+                                        replacement.label(begun),
+                                        tail,
+                                        fill)
+                                : loop.adopt(ledger.close()).thenApply(closed -> begun))
+                        .whenComplete((done, failure) -> {
+                            if (failure != null) {
+                                ledger.abandon();
+                            }
+                        }));
+    }
+
+    private Promise<StreamMetadata> fillAndCommit(
+            ReplacementLedger copy,
+            ReplacementLabel label,
+            Tail tail,
+            Function<ReplacementLedger, Promise<Void>> fill) {
+        return copy.appendStart(
+                        SegmentOrigins.of(namespace, stream.name(), stream.head(), stream.config()), label, tail)
+                .thenCompose(done -> fill.apply(copy))
+                .thenCompose(done -> copy.finish(tail))
+                .thenCompose(content -> withReader(copy.id(), copy::verify)
+                        .thenCompose(verified ->
+                                change(replacement.commit(copy.id(), label, content, clock.latestMillis()))));
+    }
+
+    private <T extends @Nullable Object> Promise<T> withReader(
+            LedgerId ledger, Function<LedgerReader, Promise<T>> use) {
+        return loop.adopt(ledgers.open(ledger, options))
+                .thenCompose(reader ->
+                        Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
     }
 
     private Promise<StreamMetadata> change(Mutation mutation) {
         return metadataHandle.change(mutation, Deadline.after(clock, TIMEOUT), () -> true);
-    }
-
-    /** Writes the replacement ledger. */
-    private final class Copy {
-        private final LedgerWriter ledger;
-        private final TailState from;
-        private CompletableFuture<Long> lastAppend = CompletableFuture.completedFuture(-1L);
-        private long nextOffset;
-        private long entries;
-        private long bytes;
-        private long controlBytes;
-
-        Copy(LedgerWriter ledger, TailState from) {
-            this.ledger = ledger;
-            this.from = from;
-            this.nextOffset = from.nextOffset();
-        }
-
-        /**
-         * Appends the start marker. The marker includes the final producer state, so that this state survives if the
-         * last entry is lost.
-         */
-        Promise<Void> appendStart(Tail tail) {
-            return appendControl(
-                    new ControlRecord.SegmentStart(
-                            stream.id().value(),
-                            segment.seq(),
-                            segment.epoch(),
-                            from,
-                            tail.producers().snapshot(List.of())),
-                    from);
-        }
-
-        /** Copies the batches with records, from entry {@code first} to the end of the segment. */
-        Promise<Void> appendBatches(LedgerReader source, long first) {
-            Promise<Void> done = loop.promise();
-            appendBatches(source, first, done);
-            return done;
-        }
-
-        private void appendBatches(LedgerReader source, long first, Promise<Void> done) {
-            if (first > segment.lastEntry()) {
-                done.complete(null);
-                return;
-            }
-            int count = (int) Math.min(READ_ENTRIES_MAX, segment.lastEntry() - first + 1);
-            loop.adopt(source.readBatch(first, count, READ_BYTES_MAX))
-                    .thenCompose(read -> Async.forEach(loop, read.entries(), 1, this::appendIfRecords)
-                            .thenApply(appended -> first + read.size())
-                            .whenComplete((next, failure) -> read.close()))
-                    .thenAccept(next -> appendBatches(source, next, done))
-                    .onComplete(continued -> {}, done::completeExceptionally);
-        }
-
-        private Promise<Void> appendIfRecords(LedgerEntry entry) {
-            try (RecordBatch batch = RecordBatch.parse(entry.payload().retainedSlice())) {
-                return batch.header().control()
-                        ? loop.completed(null)
-                        : append(batch.movedTo(segment.seq(), 0, false, ALLOCATOR));
-            }
-        }
-
-        /** Appends the producer snapshot and closes the ledger. */
-        Promise<SegmentEnding> finish(Tail tail) {
-            TailState end = tail.state();
-            return appendControl(new ControlRecord.Snapshot(tail.producers().snapshot(List.of())), end)
-                    .thenCompose(accepted -> loop.adopt(lastAppend))
-                    .thenCompose(stored -> loop.adopt(ledger.close()))
-                    .thenApply(closed -> {
-                        Check.state(
-                                closed.lastEntry() == entries - 1 && nextOffset == segment.endOffset(),
-                                "ledger %s is an incomplete copy of %s",
-                                ledger.ledger(),
-                                segment);
-                        return new SegmentEnding(
-                                segment.seq(),
-                                from.nextOffset(),
-                                nextOffset,
-                                entries - 1,
-                                bytes,
-                                from.timestamp(),
-                                end.timestamp(),
-                                end.txid(),
-                                false,
-                                0,
-                                controlBytes,
-                                end.maxEventTime());
-                    });
-        }
-
-        /**
-         * Appends a start marker or snapshot. Both contain the producers, so each names its own entry as the latest
-         * snapshot.
-         */
-        private Promise<Void> appendControl(ControlRecord control, TailState state) {
-            BatchStamp stamp = new BatchStamp(
-                    stream.id().value(),
-                    segment.seq(),
-                    segment.epoch(),
-                    Math.toIntExact(entries),
-                    false,
-                    state.timestamp(),
-                    state.txid(),
-                    state.fence(),
-                    stream.config().eventTimes() ? state.maxEventTime() : LogRecord.NO_EVENT_TIME);
-            return append(ControlRecord.encode(control, state.nextOffset(), stamp, ALLOCATOR));
-        }
-
-        /**
-         * Takes ownership of {@code batch}. Completes when the ledger has accepted it, which is before it is stored.
-         */
-        private Promise<Void> append(RecordBatch batch) {
-            return Retry.<Void>until(
-                            loop,
-                            Deadline.after(clock, TIMEOUT),
-                            WINDOW_BACKOFF,
-                            failure -> failure instanceof LedgerException.WindowFull,
-                            () -> tryAppend(batch))
-                    .whenComplete((done, failure) -> batch.close());
-        }
-
-        private Promise<Void> tryAppend(RecordBatch batch) {
-            if (batch.header().baseOffset() != nextOffset) {
-                throw new StreamException.Corrupt(
-                        "%s of stream %s does not continue at offset %d".formatted(segment, stream.name(), nextOffset),
-                        null);
-            }
-            CompletableFuture<Long> appended = ledger.append(batch.frame());
-            if (appended.isCompletedExceptionally()) {
-                return loop.adopt(appended).thenAccept(entry -> {});
-            }
-            lastAppend = appended;
-            nextOffset = batch.header().endOffset();
-            entries++;
-            bytes += batch.size();
-            controlBytes += batch.header().control() ? batch.size() : 0;
-            return loop.completed(null);
-        }
     }
 }

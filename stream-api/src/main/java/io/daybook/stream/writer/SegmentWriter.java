@@ -7,10 +7,12 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.metadata.SegmentEnding;
+import io.daybook.stream.metadata.SegmentOrigins;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchStamp;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.TailState;
+import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.writer.SegmentLedgers.Successor;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,14 +162,16 @@ final class SegmentWriter {
     }
 
     /** Sends the start marker, which is the first entry of every segment. */
-    void sendStart() {
+    void sendStart(long head) {
         sendControl(
                 new ControlRecord.SegmentStart(
                         env.stream().value(),
                         seq,
                         env.mutations().epoch(),
                         from,
-                        env.producers().snapshot(List.of())),
+                        env.producers().snapshot(List.of()),
+                        SegmentOrigins.of(env.namespace(), env.name(), head, env.config()),
+                        ReplacementLabel.getDefaultInstance()),
                 from);
     }
 

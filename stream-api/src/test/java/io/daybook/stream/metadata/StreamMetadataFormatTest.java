@@ -127,9 +127,17 @@ class StreamMetadataFormatTest {
     @Test
     void rejectsALaterFormatAndInvalidData() {
         byte[] later =
-                StreamRecord.newBuilder().setFormat(4).setStreamId(1).build().toByteArray();
+                StreamRecord.newBuilder().setFormat(5).setStreamId(1).build().toByteArray();
 
         assertThatThrownBy(() -> StreamMetadataFormat.decode(later)).isInstanceOf(StreamException.Unsupported.class);
+        byte[] laterFeature = StreamRecord.newBuilder()
+                .setFormat(4)
+                .setStreamId(1)
+                .addFeaturesValue(99)
+                .build()
+                .toByteArray();
+        assertThatThrownBy(() -> StreamMetadataFormat.decode(laterFeature))
+                .isInstanceOf(StreamException.Unsupported.class);
         assertThatThrownBy(() -> StreamMetadataFormat.decode(new byte[] {(byte) 0xFF, 1, 2}))
                 .isInstanceOf(StreamException.Corrupt.class);
         assertThatThrownBy(() -> StreamMetadataFormat.decode(new byte[0])).isInstanceOf(StreamException.Corrupt.class);

@@ -51,9 +51,25 @@ public final class ProxyProcess implements AutoCloseable {
      * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
      * @param proxy the settings of the proxy itself
      * @param scan the settings of the metrics of streams and cursors, which the proxy exports while its janitor is active
+     * @param rewriteRate how much the merging of segments may read per second
      */
     public record Config(
-            MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy, ScanConfig scan) {
+            MetadataUri metadata,
+            ClientConfig client,
+            NamespaceConfig namespace,
+            ProxyConfig proxy,
+            ScanConfig scan,
+            DataSize rewriteRate) {
+
+        /** Creates a configuration with the default rate for merging segments. */
+        public Config(
+                MetadataUri metadata,
+                ClientConfig client,
+                NamespaceConfig namespace,
+                ProxyConfig proxy,
+                ScanConfig scan) {
+            this(metadata, client, namespace, proxy, scan, Janitor.REWRITE_RATE);
+        }
 
         /** Creates a configuration with the default settings for the metrics of streams and cursors. */
         public Config(MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
@@ -153,7 +169,7 @@ public final class ProxyProcess implements AutoCloseable {
         // this proxy is still handing over its streams.
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
-        janitor.start();
+        janitor.start(config.rewriteRate());
         NamespaceMetrics namespaceMetrics =
                 new NamespaceMetrics(namespace, groups, published.namespace(), config.scan(), janitor::isActive, loop);
         closers.push(namespaceMetrics::close);

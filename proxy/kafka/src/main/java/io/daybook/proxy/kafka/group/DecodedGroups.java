@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
@@ -38,7 +39,16 @@ final class DecodedGroups {
             CoordinatorRecordType.CONSUMER_GROUP_METADATA.id(),
             CoordinatorRecordType.CONSUMER_GROUP_MEMBER_METADATA.id());
 
-    private record Commit(OffsetCommitKey key, StreamId topicId, OffsetCommitValue value) {
+    private record Commit(GroupRecord stored, OffsetCommitKey key, StreamId topicId, OffsetCommitValue value) {
+        GroupRecord withOffset(long offset) {
+            short version =
+                    ByteBuffer.wrap(Objects.requireNonNull(stored.value())).getShort();
+            return new GroupRecord(
+                    stored.key(),
+                    MessageUtil.toVersionPrefixedBytes(
+                            version, value.duplicate().setOffset(offset)));
+        }
+
         boolean belongsTo(@Nullable TopicInfo topic) {
             return topic != null
                     && topic.name().equals(key.topic())
@@ -55,7 +65,10 @@ final class DecodedGroups {
             try {
                 if (NEEDED_TYPES.contains(ByteBuffer.wrap(stored.key()).getShort())) {
                     CoordinatorRecord record = GroupShard.decode(stored);
-                    add(record.key(), Objects.requireNonNull(record.value()).message());
+                    add(
+                            stored,
+                            record.key(),
+                            Objects.requireNonNull(record.value()).message());
                 }
             } catch (RuntimeException malformed) {
                 throw new StreamException.Corrupt(
@@ -65,13 +78,13 @@ final class DecodedGroups {
         }
     }
 
-    private void add(ApiMessage key, ApiMessage value) {
+    private void add(GroupRecord stored, ApiMessage key, ApiMessage value) {
         if (key instanceof OffsetCommitKey partition && value instanceof OffsetCommitValue commit) {
             addMembers(partition.group(), CLASSIC, 0);
             StreamId topicId = Topic.streamOf(commit.topicId());
             // Clients take a negative offset to mean that there is none.
             if (topicId != null && commit.offset() >= 0 && partition.partition() >= 0) {
-                commits.add(new Commit(partition, topicId, commit));
+                commits.add(new Commit(stored, partition, topicId, commit));
             }
         } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue metadata) {
             addMembers(group.group(), CLASSIC, metadata.members().size());
@@ -102,6 +115,28 @@ final class DecodedGroups {
                 .filter(commit -> !commit.belongsTo(topics.get(commit.topicId())))
                 .map(Commit::topicId)
                 .collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns the changes that delete the offsets of partitions which their topic lacks, and lower those beyond a tail.
+     *
+     * @param tails the tails of some streams
+     */
+    List<GroupRecord> corrections(Map<StreamId, TopicInfo> topics, Map<StreamId, Long> tails) {
+        List<GroupRecord> changes = new ArrayList<>();
+        for (Commit commit : commits) {
+            TopicInfo topic = topics.get(commit.topicId());
+            int partition = commit.key().partition();
+            if (topic != null && partition >= topic.partitions().size()) {
+                changes.add(new GroupRecord(commit.stored().key(), null));
+            } else if (topic != null) {
+                long tail = tails.getOrDefault(topic.partitions().get(partition).id(), Long.MAX_VALUE);
+                if (commit.value().offset() > tail) {
+                    changes.add(commit.withOffset(tail));
+                }
+            }
+        }
+        return changes;
     }
 
     /** Returns the groups, with those offsets whose partitions are in {@code topics}. */

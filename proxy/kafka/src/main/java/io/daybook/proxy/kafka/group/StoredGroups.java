@@ -7,6 +7,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupSource;
+import io.daybook.proxy.kafka.grouplog.GroupLogEditor;
 import io.daybook.proxy.kafka.grouplog.GroupLogReader;
 import io.daybook.proxy.kafka.grouplog.GroupRecord;
 import io.daybook.stream.StreamException;
@@ -66,6 +67,23 @@ public final class StoredGroups implements GroupSource {
             }
             return lastRead.copy();
         });
+    }
+
+    /**
+     * Corrects the offsets with which consumers would skip new records after a metadata restore. Those of lost partitions are
+     * deleted, because they would apply to partitions that are added later.
+     *
+     * @param shortened for the streams that have lost records, the offset to which higher ones are lowered
+     * @return a future with the number of changed offsets
+     */
+    public CompletableFuture<Integer> correctOffsetsAfterRestore(Map<StreamId, Long> shortened) {
+        return GroupLogEditor.change(
+                namespace,
+                records -> {
+                    DecodedGroups decoded = new DecodedGroups(records);
+                    return resolve(decoded).thenApply(groups -> decoded.corrections(topics, shortened));
+                },
+                loop);
     }
 
     private Promise<ConsumerGroups> resolve(DecodedGroups decoded) {

@@ -53,22 +53,27 @@ public final class GroupLogReader {
         });
     }
 
-    private Promise<List<GroupRecord>> readAll() {
+    Promise<List<LogStream>> streams() {
         return loop.<List<LogStream>>adopt(namespace.systemStreams().list())
                 .thenApply(streams -> streams.stream()
                         .filter(stream -> GroupLogFormat.indexOf(stream.name()) >= 0)
-                        .toList())
-                .thenCompose(streams -> Async.map(loop, streams, PARALLELISM, this::readStream))
+                        .toList());
+    }
+
+    private Promise<List<GroupRecord>> readAll() {
+        return streams()
+                .thenCompose(streams -> Async.map(loop, streams, PARALLELISM, stream -> readStream(stream, true)))
                 .thenApply(states -> states.stream().flatMap(List::stream).toList());
     }
 
-    private Promise<List<GroupRecord>> readStream(LogStream stream) {
+    /** @param complete whether to wait for a snapshot if records are missing */
+    Promise<List<GroupRecord>> readStream(LogStream stream, boolean complete) {
         GroupLogFold fold = folds.computeIfAbsent(stream.id().value(), id -> new GroupLogFold(stream.name()));
         // The tail is only a lower bound. After a truncation it can be inside the snapshot that replaces the truncated
         // records, so the read continues to the end of that snapshot.
         return loop.<Long>adopt(stream.tail())
                 .thenCompose(tail -> new GroupLogScan(stream, fold, loop)
-                        .readUntil(() -> fold.nextOffset() >= tail && fold.isComplete()))
+                        .readUntil(() -> fold.nextOffset() >= tail && (fold.isComplete() || !complete)))
                 .thenApply(read -> fold.state().records());
     }
 }

@@ -1,0 +1,391 @@
+package io.daybook.backup.reconcile;
+
+import io.daybook.backup.Reporter;
+import io.daybook.backup.TreeReader;
+import io.daybook.backup.reconcile.BookieProbe.Batch;
+import io.daybook.backup.reconcile.LedgerRebuild.Label;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.RestoreReport.Reason;
+import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.repair.LedgerSet;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.RestoreMutations;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.record.BatchHeader;
+import io.daybook.stream.record.proto.SegmentOrigin;
+import io.daybook.stream.writer.SegmentLedgers;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reconciles a restored cluster with its bookies. It finds the ledgers that no stream refers to, learns their streams
+ * from their entries, runs a {@link StreamReconciliation} for each stream, and accounts for all other ledgers.
+ *
+ * <p>Thread safety: the public methods may be called from any thread. An instance runs once, on the loop of its {@link RepairAccess}.
+ */
+public final class Reconciliation {
+    private static final int PARALLELISM = 64;
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+
+    private final SameClusterStore store;
+    private final LedgerMetadataStore ledgers;
+    private final BookieReports reports;
+    private final UpkeepMutations upkeep;
+    private final CheckedClock clock;
+    private final Reporter reporter;
+    private final Loop loop;
+    private final SortedSet<String> namespaces = new TreeSet<>();
+    private final SortedMap<Long, List<Label>> byStream = new TreeMap<>();
+    private final Map<Long, BatchHeader> samples = new HashMap<>();
+    private final LedgerSet referenced = new LedgerSet();
+    private final Findings findings = new Findings();
+    private long streams;
+
+    /** @param namespaces the paths of the namespaces to reconcile, in addition to all that a ledger names */
+    public Reconciliation(
+            RepairAccess access,
+            List<String> namespaces,
+            UpkeepMutations upkeep,
+            CheckedClock clock,
+            Reporter reporter) {
+        this.store = access.store();
+        this.ledgers = access.clientLoop().metadata();
+        this.reports = new BookieReports(access, reporter);
+        this.upkeep = upkeep;
+        this.clock = clock;
+        this.reporter = reporter;
+        this.loop = access.clientLoop().loop();
+        this.namespaces.addAll(namespaces);
+    }
+
+    /** Reconciles all streams. The caller then calls {@link #finish}, unless this is a dry run. */
+    public Promise<Findings> run(RestoreOptions options) {
+        return reconcile(options, true).thenApply(done -> findings);
+    }
+
+    /** Returns the paths of the namespaces that {@link #run} has reconciled. */
+    public List<String> namespaces() {
+        return Stream.concat(namespaces.stream(), findings.outcomes().stream().map(LedgerOutcome::namespace))
+                .filter(path -> !path.isEmpty())
+                .distinct()
+                .toList();
+    }
+
+    /** Finds what garbage collection would delete, and changes nothing. */
+    public Promise<Findings> check() {
+        return reconcile(RestoreOptions.immediate(true), false).thenApply(done -> findings);
+    }
+
+    /**
+     * Adds the unreferenced ledgers that {@link #check} has found to the garbage of their streams. The bookies themselves delete only those without metadata.
+     */
+    public Promise<Void> discardUnreferenced() {
+        return Async.on(
+                loop,
+                () -> Async.forEach(
+                        loop,
+                        findings.unreferenced(),
+                        1,
+                        each -> ledgers.readLinearizable(each.label().ledger(), loop)
+                                .thenCompose(metadata -> metadata == null ? loop.completed(null) : discard(each))));
+    }
+
+    private Promise<Void> discard(Findings.Unreferenced ledger) {
+        return new StreamMetadataHandle(
+                        new StreamNodes(store, ledger.namespace()), new StreamId(ledger.label().stream()), loop)
+                .change(
+                        upkeep.discard(ledger.label().ledger(), clock.latestMillis()),
+                        Deadline.after(clock, METADATA_TIMEOUT),
+                        () -> true)
+                .thenRun(() -> {})
+                .recover(StreamException.Deleted.class, purgedMeanwhile -> null);
+    }
+
+    /**
+     * Finds the streams that may have lost their newest records in this restore, each with the offset from which it may
+     * have got other records. There are none after {@link #finish} has ended the restore.
+     */
+    public Promise<Map<StreamId, Long>> shortenedStreams() {
+        Map<StreamId, Long> ends = new HashMap<>();
+        return Async.on(loop, () -> RestoreState.read(store, store.cluster(), loop))
+                .thenCompose(state -> state == null || state.reconciled()
+                        ? loop.<Void>completed(null)
+                        : forEachStream((layout, stream) -> {
+                            RestoreMutations.shortenedEnd(stream).ifPresent(end -> ends.put(stream.id(), end));
+                            return loop.completed(null);
+                        }))
+                .thenApply(done -> ends);
+    }
+
+    /** @param all whether to examine also the streams that refer to all their ledgers */
+    private Promise<Void> reconcile(RestoreOptions options, boolean all) {
+        return Async.on(loop, () -> reports.await(options))
+                .thenCompose(probe -> reports.changedBookies(options.incarnations())
+                        .thenAccept(probe::suspectAll)
+                        .thenApply(done -> new ReconciliationContext(store, probe, upkeep, clock, loop, options)))
+                .thenCompose(context -> unreferencedLedgers(context.probe())
+                        .thenCompose(ids -> identify(ids, context.probe()))
+                        .thenCompose(done -> reconcileKnown(context, all))
+                        .thenCompose(done -> Async.forEach(
+                                loop, List.copyOf(byStream.keySet()), 1, id -> reconcileNewer(context, id))))
+                .thenRun(this::accountForReports);
+    }
+
+    private Promise<Void> reconcileKnown(ReconciliationContext context, boolean all) {
+        Reporter.Task task = reporter.begin("reconciling", "streams", streams);
+        return forEachStream((layout, stream) -> {
+                    task.step().run();
+                    List<Label> labels = byStream.remove(stream.id().value());
+                    if (labels != null
+                            && StreamName.isRestored(stream.name())
+                            && RestoreMutations.isHeld(stream)
+                            && stream.segments().isEmpty()) {
+                        // An earlier run has created the stream.
+                        reportCreated(layout, stream, labels);
+                    }
+                    return labels == null && !all
+                            ? loop.completed(null)
+                            : reconcile(context, layout, stream, Objects.requireNonNullElse(labels, List.of()));
+                })
+                .whenComplete((done, failure) -> task.end().run());
+    }
+
+    private Promise<Void> reconcile(
+            ReconciliationContext context, NamespaceLayout layout, StreamMetadata stream, List<Label> labels) {
+        List<Label> unlisted = labels.stream()
+                .filter(label ->
+                        !stream.references(label.ledger()) || label.ledger().equals(stream.rewriteLedger()))
+                .toList();
+        if (stream.state() == LifeState.DELETING) {
+            for (Label label : unlisted) {
+                keep(label.ledger(), layout.root(), stream.name(), "the stream is deleted");
+                findings.unreferenced().add(new Findings.Unreferenced(layout, label));
+            }
+            return loop.completed(null);
+        }
+        return new StreamReconciliation(context, layout, stream, unlisted, findings)
+                .run()
+                .recoverWith(StreamException.class, failure -> {
+                    if (!RestoreMutations.isHeld(stream)
+                            || !(failure instanceof StreamException.LimitExceeded
+                                    || failure instanceof StreamException.Corrupt)) {
+                        return loop.failed(failure);
+                    }
+                    // Repeating the command would not help, and the other streams must not wait.
+                    findings.outcomes()
+                            .add(new LedgerOutcome(
+                                    "",
+                                    layout.root(),
+                                    stream.name(),
+                                    LedgerOutcome.HELD,
+                                    0,
+                                    String.valueOf(failure.getMessage())));
+                    return loop.completed(null);
+                });
+    }
+
+    private Promise<Void> reconcileNewer(ReconciliationContext context, long id) {
+        List<Label> labels = Objects.requireNonNull(byStream.get(id));
+        NewerStreams newer = new NewerStreams(store, List.copyOf(namespaces), loop);
+        SegmentOrigin origin = NewerStreams.origin(labels);
+        NamespaceLayout layout = newer.namespace(origin);
+        if (layout == null) {
+            for (Label label : labels) {
+                findings.needed()
+                        .add(keep(
+                                label.ledger(),
+                                "",
+                                new StreamId(id).toString(),
+                                whyNewer(origin) + ", and its namespace is unknown"));
+            }
+            return loop.completed(null);
+        }
+        return new StreamNodes(store, layout)
+                .readLinearizable(new StreamId(id), loop)
+                .thenCompose(existing -> existing != null
+                        ? reconcile(context, layout, existing.value(), labels)
+                        : newer.describe(layout, origin, Objects.requireNonNull(samples.get(id)), clock.latestMillis())
+                                .thenCompose(stream -> {
+                                    reportCreated(layout, stream, labels);
+                                    return (context.options().dryRun()
+                                                    ? loop.<Void>completed(null)
+                                                    : newer.create(layout, stream))
+                                            .thenCompose(done -> reconcile(context, layout, stream, labels));
+                                }));
+    }
+
+    private void reportCreated(NamespaceLayout layout, StreamMetadata stream, List<Label> labels) {
+        LedgerOutcome row = new LedgerOutcome(
+                "", layout.root(), stream.name(), LedgerOutcome.CREATED, 0, whyNewer(NewerStreams.origin(labels)));
+        findings.outcomes().add(row);
+        findings.needed().add(row);
+    }
+
+    private static String whyNewer(SegmentOrigin origin) {
+        return "the backup lacks the stream"
+                + (origin.getName().isEmpty() ? "" : ", which was called " + origin.getName());
+    }
+
+    private void accountForReports() {
+        Set<String> accounted =
+                findings.outcomes().stream().map(LedgerOutcome::ledger).collect(Collectors.toSet());
+        for (long ledger : reports.listed(Reason.UNASSIGNED)) {
+            if (!accounted.contains(Long.toString(ledger)) && !referenced.contains(ledger)) {
+                keep(
+                        new LedgerId(ledger),
+                        "",
+                        "",
+                        "a bookie outside its ensembles has copies; run 'daybook cluster restore-report --repair'");
+            }
+        }
+    }
+
+    /** Updates the reports of the bookies. If no stream is held, also records that garbage collection can be resumed. */
+    public Promise<Void> finish() {
+        Set<Long> restored = findings.outcomes().stream()
+                .filter(row -> row.outcome().equals(LedgerOutcome.RESTORED))
+                .map(row -> Long.parseLong(row.ledger()))
+                .collect(Collectors.toSet());
+        return Async.on(loop, () -> reports.remove(restored))
+                .thenCompose(done -> RestoreState.read(store, store.cluster(), loop))
+                .thenCompose(state -> state == null || state.reconciled() || findings.count(LedgerOutcome.HELD) > 0
+                        ? loop.completed(null)
+                        : new ConditionalWrites(store)
+                                .update(
+                                        RestoreState.path(store.cluster()),
+                                        node -> new RestoreState(state.checksum(), true).encode(),
+                                        loop));
+    }
+
+    /**
+     * Finds the ledgers without metadata, and those of streams that have metadata although no stream lists them.
+     * The latter were created while the backup was taken, or were fenced by an interrupted reconciliation.
+     */
+    private Promise<SortedSet<Long>> unreferencedLedgers(BookieProbe probe) {
+        return reports.missing(probe)
+                .thenCompose(ids -> ledgers.list(loop)
+                        .thenCompose(all -> addUnreferenced(all, ids))
+                        .thenApply(done -> {
+                            ids.removeIf(referenced::contains);
+                            return ids;
+                        }));
+    }
+
+    /** Starts again if a ledger names another namespace, whose streams would otherwise count as newer than the backup. */
+    private Promise<Void> addUnreferenced(long[] all, SortedSet<Long> into) {
+        int known = namespaces.size();
+        streams = 0;
+        return forEachStream(this::noteReferences)
+                .thenCompose(done -> Async.forEach(
+                        loop,
+                        Arrays.stream(all)
+                                .filter(id -> !referenced.contains(id))
+                                .mapToObj(LedgerId::new)
+                                .toList(),
+                        PARALLELISM,
+                        id -> ledgers.read(id, loop).thenAccept(metadata -> {
+                            String namespace = metadata == null ? null : SegmentLedgers.namespace(metadata.value());
+                            if (namespace != null && namespace.startsWith("/")) {
+                                into.add(id.value());
+                                namespaces.add(namespace);
+                            }
+                        })))
+                .thenCompose(done -> namespaces.size() == known ? loop.completed(null) : addUnreferenced(all, into));
+    }
+
+    private Promise<Void> noteReferences(NamespaceLayout layout, StreamMetadata stream) {
+        streams++;
+        stream.segments().forEach(segment -> referenced.add(segment.ledger().value()));
+        stream.garbage().forEach(garbage -> referenced.add(garbage.ledger().value()));
+        return loop.completed(null);
+    }
+
+    /** Reads the first entry of each ledger, and groups the ledgers by the stream id in that entry. */
+    private Promise<Void> identify(SortedSet<Long> ids, BookieProbe probe) {
+        Reporter.Task task = reporter.begin("identifying", "ledgers", ids.size());
+        return Async.forEach(loop, ids, 1, id -> {
+                    task.step().run();
+                    probe.clearDoubts();
+                    LedgerId ledger = new LedgerId(id);
+                    return probe.list(ledger).thenCompose(holders -> {
+                        int first = holders.all().nextSetBit(0);
+                        return (first < 0 ? loop.<@Nullable Batch>completed(null) : probe.read(ledger, first, holders))
+                                .thenCompose(batch -> identify(ledger, first >= 0, batch, probe));
+                    });
+                })
+                .whenComplete((done, failure) -> task.end().run());
+    }
+
+    private Promise<Void> identify(LedgerId ledger, boolean written, @Nullable Batch batch, BookieProbe probe) {
+        if (batch != null) {
+            Label label = LedgerRebuild.labelOf(ledger, batch);
+            byStream.computeIfAbsent(label.stream(), stream -> new ArrayList<>())
+                    .add(label);
+            samples.put(label.stream(), batch.header());
+            return loop.completed(null);
+        }
+        // If a bookie has not returned the entry, the ledger may belong to any stream.
+        probe.keepDoubts();
+        return ledgers.read(ledger, loop).thenAccept(metadata -> {
+            if (written) {
+                keep(ledger, "", "", "its entries are not those of a stream, or are unreadable");
+            } else if (metadata == null) {
+                keep(ledger, "", "", "no running bookie has an entry of it");
+            }
+        });
+    }
+
+    private Promise<Void> forEachStream(BiFunction<NamespaceLayout, StreamMetadata, Promise<Void>> action) {
+        return Async.forEach(loop, namespaces, 1, namespace -> {
+            NamespaceLayout layout = new NamespaceLayout(namespace);
+            StreamNodes nodes = new StreamNodes(store, layout);
+            // The listing must not be older than the load, which may have used another session.
+            return store.getLinearizable(layout.root(), loop)
+                    .thenCompose(root -> new TreeReader(store, loop).streams(layout))
+                    .thenCompose(ids -> Async.forEach(
+                            loop,
+                            ids,
+                            1,
+                            id -> nodes.readLinearizable(id, loop)
+                                    .thenCompose(stream -> stream == null
+                                            ? loop.completed(null)
+                                            : action.apply(layout, stream.value()))));
+        });
+    }
+
+    private LedgerOutcome keep(LedgerId ledger, String namespace, String stream, String reason) {
+        LedgerOutcome row = new LedgerOutcome(ledger.toString(), namespace, stream, LedgerOutcome.KEPT, 0, reason);
+        findings.outcomes().add(row);
+        return row;
+    }
+}

@@ -1,0 +1,137 @@
+package io.daybook.cli.backup;
+
+import io.daybook.backup.BackupException;
+import io.daybook.backup.Reporter;
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.Reconciliation;
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Clock;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.metadata.ClusterBinding;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.JanitorConfig;
+import io.daybook.proxy.kafka.group.StoredGroups;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.writer.WriterConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** Connects the commands to the operations of the module {@code backup}. */
+public final class BackupCalls {
+    private BackupCalls() {}
+
+    /** Returns a reporter that prints to standard error. */
+    static Reporter reporter(Clock clock) {
+        return new Reporter() {
+            @Override
+            public void message(String text) {
+                System.err.println(text);
+            }
+
+            @Override
+            public Task begin(String task, String unit, long total) {
+                Progress progress = new Progress(task, unit, total, clock);
+                return new Task(() -> progress.step(1), progress::close);
+            }
+        };
+    }
+
+    /** Waits for an operation, and translates its failures. */
+    static <T extends @Nullable Object> T await(Promise<T> operation) throws IOException {
+        try {
+            return operation.join();
+        } catch (CompletionException failure) {
+            if (Futures.cause(failure) instanceof UncheckedIOException file) {
+                throw new IOException(FileReason.of(Objects.requireNonNull(file.getCause())), file);
+            }
+            if (Futures.cause(failure) instanceof BackupException refused) {
+                int code = switch (refused.kind()) {
+                    case INVALID -> ExitCode.USAGE;
+                    case REFUSED -> ExitCode.REFUSED;
+                    case CONFLICT -> ExitCode.CONFLICT;
+                };
+                throw new CommandFailure(code, String.valueOf(refused.getMessage()), refused);
+            }
+            throw failure;
+        }
+    }
+
+    /** Prepares a reconciliation of {@code namespaces}, and of those below the default stream root. */
+    public static Reconciliation reconciliation(
+            Connection connection, RepairAccess access, List<String> namespaces, WriterConfig settings) {
+        List<String> all = new ArrayList<>(namespaces);
+        ClusterBinding.namespaces(
+                        connection.store(), connection.layout(), NamespaceOptions.DEFAULT_ROOT, connection.loop())
+                .join()
+                .forEach(layout -> all.add(layout.root()));
+        return new Reconciliation(
+                access,
+                all,
+                JanitorConfig.of(settings).mutations(),
+                connection.checkedClock(),
+                reporter(connection.loop().clock()));
+    }
+
+    /** Runs a reconciliation, corrects the Kafka offsets that it has made stale, and records its end. */
+    public static Findings reconcile(Connection connection, Reconciliation reconciliation, RestoreOptions options) {
+        Findings findings = reconciliation.run(options).join();
+        if (options.dryRun()) {
+            return findings;
+        }
+        Map<StreamId, Long> shortened = reconciliation.shortenedStreams().join();
+        for (String path : reconciliation.namespaces()) {
+            boolean groupsHeld = findings.outcomes().stream()
+                    .anyMatch(row -> row.outcome().equals(LedgerOutcome.HELD)
+                            && row.namespace().equals(path)
+                            && SystemStreams.isSystemName(row.stream()));
+            try {
+                if (!groupsHeld) {
+                    correctOffsets(connection, new NamespaceLayout(path), shortened);
+                }
+            } catch (CompletionException failure) {
+                String problem = "cannot check all offsets of the Kafka groups in %s: %s"
+                        .formatted(path, Futures.cause(failure).getMessage());
+                if (!options.acceptDataLoss()) {
+                    throw new CommandFailure(
+                            ExitCode.PROBLEMS, problem + "; run the command again, or add --accept-data-loss", failure);
+                }
+                System.err.println(problem + "; reset the offsets of the groups that skip records");
+            }
+        }
+        reconciliation.finish().join();
+        return findings;
+    }
+
+    private static void correctOffsets(Connection connection, NamespaceLayout layout, Map<StreamId, Long> shortened) {
+        if (connection.store().get(layout.systemNames(), connection.loop()).join() == null) {
+            return;
+        }
+        try (Namespace namespace = connection.namespace(layout.streamRoot(), layout.name())) {
+            int changed = new StoredGroups(namespace, connection.loop())
+                    .correctOffsetsAfterRestore(shortened)
+                    .join();
+            if (changed > 0) {
+                System.err.printf(
+                        "corrected %d offsets of Kafka groups in %s, whose partitions or records are lost%n",
+                        changed, layout.root());
+            }
+        }
+    }
+}

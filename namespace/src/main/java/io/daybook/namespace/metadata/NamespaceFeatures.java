@@ -1,0 +1,148 @@
+package io.daybook.namespace.metadata;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.Feature;
+import io.daybook.stream.metadata.proto.InstanceRecord;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
+import io.daybook.stream.metadata.proto.WorkerRecord;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stream features that a namespace permits, and the processes that lack them. Thread-safe; promises complete on the
+ * loop.
+ */
+public final class NamespaceFeatures {
+    private static final int PARALLELISM = 16;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final Loop loop;
+
+    public NamespaceFeatures(MetaStore store, NamespaceLayout layout, Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.loop = loop;
+    }
+
+    /**
+     * The addresses of the running processes that lack a feature.
+     *
+     * @param servers the proxies and the elected janitor
+     * @param clients the applications that use the direct client
+     */
+    public record Lacking(List<String> servers, List<String> clients) {}
+
+    /** A new namespace permits all features. */
+    static byte[] policyOfNewNamespace() {
+        return NamespacePolicy.newBuilder()
+                .setFormat(1)
+                .addAllFeatures(StreamFeature.supported())
+                .build()
+                .toByteArray();
+    }
+
+    public Promise<Boolean> isEnabled(StreamFeature feature) {
+        return store.get(layout.config(), loop)
+                .thenApply(node -> policy(node).getFeaturesList().contains(feature.stored()));
+    }
+
+    /** Permits features. This cannot be undone. */
+    public Promise<Void> enable(List<Feature> features) {
+        return new ConditionalWrites(store)
+                .update(
+                        layout.config(),
+                        node -> {
+                            NamespacePolicy before = policy(node);
+                            List<Feature> missing = features.stream()
+                                    .filter(feature -> !before.getFeaturesList().contains(feature))
+                                    .toList();
+                            return missing.isEmpty()
+                                    ? null
+                                    : before.toBuilder()
+                                            .setFormat(1)
+                                            .addAllFeatures(missing)
+                                            .build()
+                                            .toByteArray();
+                        },
+                        loop)
+                .thenRun(() -> {});
+    }
+
+    public Promise<Lacking> lacking(StreamFeature feature) {
+        SortedSet<String> servers = new TreeSet<>();
+        SortedSet<String> clients = new TreeSet<>();
+        return readAll(layout.instances(), InstanceRecord.parser())
+                .thenAccept(instances -> instances.stream()
+                        .filter(instance -> !instance.getFeaturesList().contains(feature.stored()))
+                        .map(InstanceRecord::getAddress)
+                        .forEach(address -> (isProxy(address) ? servers : clients).add(address)))
+                .thenCompose(done -> store.getLinearizable(layout.leader(), loop))
+                .thenAcceptBoth(readAll(layout.workers(), WorkerRecord.parser()), (leader, workers) -> {
+                    String janitor = leader == null ? null : new String(leader.data(), UTF_8);
+                    if (janitor != null
+                            && workers.stream()
+                                    .noneMatch(worker -> worker.getAddress().equals(janitor)
+                                            && worker.getFeaturesList().contains(feature.stored()))) {
+                        servers.add(janitor);
+                    }
+                })
+                .thenApply(done -> new Lacking(List.copyOf(servers), List.copyOf(clients)));
+    }
+
+    /** Returns whether the owner of {@code stream} has a feature. A stream without an owner counts as such. */
+    public Promise<Boolean> ownerHas(StreamFeature feature, StreamMetadata stream) {
+        StreamOwner owner = stream.owner();
+        return owner == null
+                ? loop.completed(true)
+                : store.get(layout.instance(owner.instanceId()), loop)
+                        .thenApply(node -> node != null
+                                && parse(InstanceRecord.parser(), node)
+                                        .getFeaturesList()
+                                        .contains(feature.stored()));
+    }
+
+    private static boolean isProxy(String address) {
+        return address.startsWith("http://") || address.startsWith("https://");
+    }
+
+    private <T> Promise<List<T>> readAll(String parent, Parser<T> parser) {
+        return store.children(parent, loop)
+                .thenCompose(names -> Async.map(
+                        loop,
+                        names == null ? List.<String>of() : names,
+                        PARALLELISM,
+                        name -> store.get(parent + "/" + name, loop)))
+                .thenApply(nodes -> nodes.stream()
+                        .filter(Objects::nonNull)
+                        .map(node -> parse(parser, node))
+                        .toList());
+    }
+
+    private NamespacePolicy policy(MetaStore.@Nullable Node node) {
+        return node == null ? NamespacePolicy.getDefaultInstance() : parse(NamespacePolicy.parser(), node);
+    }
+
+    private <T> T parse(Parser<T> parser, MetaStore.Node node) {
+        try {
+            return parser.parseFrom(node.data());
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new StreamException.Corrupt("cannot parse a node of the namespace " + layout.root(), malformed);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.time.CheckedClock;
+import io.daybook.stream.Retention;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Predicate;
+
+/**
+ * Chooses small adjacent segments to merge. Each new writer starts a segment, so short-lived writers leave many, and each
+ * costs a ledger and a descriptor that every reader loads. The choice is a pure function.
+ */
+final class MergePlan {
+    static final int SEGMENTS_MIN = 16;
+
+    private static final int SEGMENTS_MAX = 128;
+    private static final long SMALL_BYTES_MAX = 8 << 20;
+    private static final long RUN_BYTES_MAX = 1 << 30;
+    private static final long SPAN_MILLIS_MAX = Duration.ofDays(7).toMillis();
+
+    // A segment expires only as a whole, so a run spans at most this fraction of a retention limit.
+    private static final int RETENTION_DIVISOR = 4;
+
+    private MergePlan() {}
+
+    /**
+     * Returns the oldest run that is worth merging, or an empty list.
+     *
+     * @param closedBeforeMillis segments that were closed later are left alone, because their writers may still want to
+     *     resolve appends by their epoch
+     */
+    static List<SegmentInfo> choose(StreamMetadata stream, long closedBeforeMillis, Predicate<SegmentInfo> postponed) {
+        Retention retention = stream.config().retention();
+        long segmentBytes = stream.config().segmentSizeMax().bytes();
+        long smallBytes = Math.min(SMALL_BYTES_MAX, segmentBytes / SEGMENTS_MIN);
+        long bytesMax = within(
+                within(
+                        Math.min(RUN_BYTES_MAX, segmentBytes),
+                        retention.sizeMax().bytes()),
+                retention.unreadSizeMax().bytes());
+        long spanMillisMax = within(SPAN_MILLIS_MAX, retention.ageMax().toMillis());
+
+        ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
+        long bytes = 0;
+        for (SegmentInfo segment : stream.segments()) {
+            boolean eligible = !postponed.test(segment)
+                    && segment.state() == SegmentInfo.State.CLOSED
+                    && segment.lastEntry() >= 0
+                    && hasTrueTimes(segment)
+                    && segment.bytes() <= smallBytes
+                    && segment.startOffset() >= stream.head()
+                    && segment.closedMillis() < closedBeforeMillis;
+            while (!run.isEmpty()
+                    && (!eligible
+                            || run.size() == SEGMENTS_MAX
+                            || bytes + segment.bytes() > bytesMax
+                            || segment.closedMillis() - beganMillis(run.getFirst()) > spanMillisMax)) {
+                if (run.size() >= SEGMENTS_MIN) {
+                    return List.copyOf(run);
+                }
+                bytes -= run.removeFirst().bytes();
+            }
+            if (eligible) {
+                run.add(segment);
+                bytes += segment.bytes();
+            }
+        }
+        return run.size() >= SEGMENTS_MIN ? List.copyOf(run) : List.of();
+    }
+
+    /** Only a segment's own ledger can show that an earlier release wrote it with a slow clock; see {@link SegmentTimes}. */
+    private static boolean hasTrueTimes(SegmentInfo segment) {
+        return segment.appendedByMillis() != 0
+                && segment.appendedByMillis() <= segment.closedMillis() + CheckedClock.TOLERANCE.toMillis();
+    }
+
+    /** A merged segment has the creation time of its last part. */
+    private static long beganMillis(SegmentInfo segment) {
+        return segment.lineage().isMerged() ? segment.startTimestamp() : segment.createdMillis();
+    }
+
+    /** A retention limit of zero means unlimited. */
+    private static long within(long limit, long retention) {
+        return retention == 0 ? limit : Math.min(limit, retention / RETENTION_DIVISOR);
+    }
+}

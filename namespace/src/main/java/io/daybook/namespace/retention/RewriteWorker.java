@@ -1,0 +1,275 @@
+package io.daybook.namespace.retention;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.ledger.metadata.LeaderElection;
+import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.Replacement;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.metadata.proto.WorkerRecord;
+import io.daybook.stream.record.proto.ReplacementUse;
+import io.daybook.stream.writer.SegmentRewriter;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Merges small segments in the background. Every process with a janitor runs one, whether that janitor is elected or not.
+ * The registered workers divide the buckets of streams among them by rendezvous hashing. If two of them choose the same
+ * stream, one only wastes its work.
+ *
+ * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
+ */
+final class RewriteWorker implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RewriteWorker.class);
+
+    /** Merging is not urgent, and each round reads all streams. */
+    private static final int JANITOR_ROUNDS_PER_ROUND = 10;
+
+    private static final Duration POSTPONEMENT = Duration.ofHours(6);
+    private static final int POSTPONED_LEDGERS_MAX = 100_000;
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final StreamMetadataStore streams;
+    private final LedgerClient ledgers;
+    private final JanitorConfig config;
+    private final ClusterClock clock;
+    private final Loop loop;
+    private final String id;
+    private final NamespaceFeatures features;
+    private final RestoreGuard restore;
+    private final Pacer pacer;
+    private final LeaderElection registration;
+    private final PeriodicTask rounds;
+
+    /** The ledgers of the runs that could not be merged. A damaged run would otherwise be copied in every round, and block the later ones. */
+    private final Cache<LedgerId, Deadline> postponed =
+            Caches.builder().maximumSize(POSTPONED_LEDGERS_MAX).build();
+
+    /** The streams whose rewrite slot may still name this worker. Another worker may have their bucket by now. */
+    private final Set<StreamId> unfinished = new LinkedHashSet<>();
+
+    private volatile long bytesPerSecond = Janitor.REWRITE_RATE.bytes();
+
+    /** @param clock the janitor's clock, which the caller closes */
+    RewriteWorker(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamMetadataStore streams,
+            LedgerClient ledgers,
+            JanitorConfig config,
+            String address,
+            ClusterClock clock,
+            Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.streams = streams;
+        this.ledgers = ledgers;
+        this.config = config;
+        this.clock = clock;
+        this.loop = loop;
+        this.id = "%016x"
+                .formatted(ProducerSequence.idOf(address + " " + loop.clock().nanos()));
+        this.features = new NamespaceFeatures(store, layout, loop);
+        this.restore = new RestoreGuard(store);
+        this.pacer = new Pacer(loop);
+        byte[] record = WorkerRecord.newBuilder()
+                .setAddress(address)
+                .addAllFeatures(StreamFeature.supported())
+                .build()
+                .toByteArray();
+        // An election with one candidate keeps an ephemeral node across sessions.
+        this.registration =
+                LeaderElection.singleNode(store, layout.workers() + "/" + id, record, loop, registered -> {});
+        this.rounds = new PeriodicTask(loop, "merging in " + layout.root(), interval(), this::runRound);
+    }
+
+    private Duration interval() {
+        return config.interval().multipliedBy(JANITOR_ROUNDS_PER_ROUND);
+    }
+
+    void start(DataSize rate) {
+        bytesPerSecond = rate.bytes();
+        registration.start();
+        rounds.start(Duration.ZERO);
+    }
+
+    @Override
+    public void close() {
+        rounds.close();
+        registration
+                .close()
+                .onComplete(
+                        done -> {},
+                        failure -> LOG.debug(
+                                "cannot delete the node of a worker; it will expire with its session", failure));
+    }
+
+    private boolean isOpen() {
+        return !rounds.isClosed();
+    }
+
+    private Promise<Void> runRound() {
+        return store.ensure(layout.workers(), loop)
+                .thenCompose(created -> registration.check())
+                .thenCompose(registered -> Async.forEach(loop, List.copyOf(unfinished), 1, this::cancelOwnAttempt))
+                .thenCompose(cancelled -> features.isEnabled(StreamFeature.MERGE))
+                .thenCompose(enabled -> enabled
+                        ? features.lacking(StreamFeature.MERGE)
+                                .thenApply(lacking -> lacking.servers().isEmpty())
+                        : loop.completed(false))
+                .thenCompose(permitted -> permitted
+                        ? loop.<Void>adopt(clock.ready().thenRun(() -> {})).thenCompose(ready -> ownBuckets())
+                        : loop.completed(List.<String>of()))
+                .thenCompose(buckets -> Async.forEachWhile(
+                        loop,
+                        buckets,
+                        1,
+                        this::isOpen,
+                        bucket -> children(layout.streams() + "/" + bucket)
+                                .thenCompose(ids -> Async.forEachWhile(loop, ids, 1, this::isOpen, this::visit))));
+    }
+
+    private Promise<List<String>> ownBuckets() {
+        return children(layout.workers())
+                .thenCombine(
+                        children(layout.streams()),
+                        (workers, buckets) -> buckets.stream()
+                                .filter(bucket -> workers.stream()
+                                        .min(Comparator.comparingLong(
+                                                worker -> ProducerSequence.idOf(worker + " " + bucket)))
+                                        .filter(id::equals)
+                                        .isPresent())
+                                .toList());
+    }
+
+    private Promise<List<String>> children(String path) {
+        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
+    }
+
+    private Promise<Void> visit(String stream) {
+        return Async.on(loop, () -> streams.read(StreamId.parse(stream), loop))
+                .thenCompose(found -> found == null
+                        ? loop.completed(null)
+                        : mergeRuns(
+                                new StreamMetadataHandle(streams, found.value().id(), loop), found.value()))
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
+                .recover(Exception.class, failure -> {
+                    LOG.warn(
+                            "cannot merge the segments of a stream, retrying later: {} stream={}",
+                            failure.toString(),
+                            stream);
+                    return null;
+                })
+                .thenCompose(done -> pacer.afterStep());
+    }
+
+    private Promise<Void> mergeRuns(StreamMetadataHandle handle, StreamMetadata stream) {
+
+        if (id.equals(stream.rewriteWorker())) {
+            // A restore has brought an earlier attempt back.
+            return cancelOwnAttempt(stream.id());
+        }
+        List<SegmentInfo> run = MergePlan.choose(
+                stream, clock.earliestMillis() - config.fencedDeleteDelay().toMillis(), this::isPostponed);
+        if (run.isEmpty()
+                || !isOpen()
+                || stream.state() == LifeState.DELETING
+                || stream.rewriteLedger() != null
+                || !StreamMaintenance.canRewrite(stream, run.size())) {
+            return loop.completed(null);
+        }
+        return features.ownerHas(StreamFeature.MERGE, stream)
+                .thenCompose(supported -> supported
+                        ? restore.unlessRestoring(stream, () -> merge(handle, stream, run), loop)
+                        : loop.completed(stream))
+                .thenCompose(after -> {
+                    SegmentInfo result = after.covering(run.get(0).seq());
+                    if (result == null
+                            || result.seq() != run.get(run.size() - 1).seq()) {
+                        return loop.completed(null);
+                    }
+                    LOG.info(
+                            "merged {} segments of stream {}, with the offsets {} to {} stream={}",
+                            run.size(),
+                            stream.name(),
+                            run.get(0).startOffset(),
+                            run.get(run.size() - 1).endOffset() - 1,
+                            stream.id());
+                    return mergeRuns(handle, after);
+                });
+    }
+
+    /** A failed attempt is cancelled at once if possible, because it keeps the janitor from trimming the stream. */
+    private Promise<StreamMetadata> merge(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {
+        Replacement replacement = new Replacement(config.mutations(), stream, run, ReplacementUse.USE_MERGE, id);
+        unfinished.add(stream.id());
+        return new SegmentRewriter(layout.root(), replacement, handle, ledgers, this::pace, clock, loop)
+                .keepAll()
+                .thenApply(after -> {
+                    unfinished.remove(stream.id());
+                    return after;
+                })
+                .recoverWith(Exception.class, failure -> {
+                    run.forEach(segment -> postponed.put(segment.ledger(), Deadline.after(clock, POSTPONEMENT)));
+                    return cancelOwnAttempt(stream.id()).thenCompose(cancelled -> loop.failed(failure));
+                });
+    }
+
+    private boolean isPostponed(SegmentInfo segment) {
+        Deadline until = postponed.getIfPresent(segment.ledger());
+        return until != null && !until.expired(clock);
+    }
+
+    private Promise<Void> cancelOwnAttempt(StreamId stream) {
+        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
+        return restore.unlessRestoring(
+                () -> handle.read(Deadline.after(clock, METADATA_TIMEOUT))
+                        .thenCompose(latest -> {
+                            LedgerId copy = latest.rewriteLedger();
+                            return copy == null || !id.equals(latest.rewriteWorker())
+                                    ? loop.completed(latest)
+                                    : handle.change(
+                                            config.mutations().cancelRewrite(copy, clock.latestMillis()),
+                                            Deadline.after(clock, METADATA_TIMEOUT),
+                                            () -> true);
+                        })
+                        .thenRun(() -> {})
+                        .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
+                        .thenRun(() -> unfinished.remove(stream)),
+                loop);
+    }
+
+    private Promise<Void> pace(long bytes) {
+        return isOpen()
+                ? Async.delay(loop, Duration.ofSeconds(bytes).dividedBy(bytesPerSecond))
+                : loop.failed(new StreamException.Closed(Outcome.NOT_APPLIED, "the rewrite worker has stopped"));
+    }
+}

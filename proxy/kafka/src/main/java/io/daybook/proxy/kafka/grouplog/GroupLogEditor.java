@@ -1,0 +1,68 @@
+package io.daybook.proxy.kafka.grouplog;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Changes the group streams without a coordinator. A proxy that owns a stream loses it, and loads it again. */
+public final class GroupLogEditor {
+    private static final int PARALLELISM = 1_000;
+
+    private GroupLogEditor() {}
+
+    /**
+     * Appends the changes that {@code choose} derives from the state of each group stream.
+     *
+     * @return a promise of the number of changes. If a stream fails, the promise fails after the others have been changed
+     */
+    public static Promise<Integer> change(
+            Namespace namespace, Function<List<GroupRecord>, CompletableFuture<List<GroupRecord>>> choose, Loop loop) {
+        GroupLogReader reader = new GroupLogReader(namespace, loop);
+        List<Exception> failures = new ArrayList<>();
+        return Async.on(loop, reader::streams)
+                .thenCompose(streams -> Async.map(
+                        loop,
+                        streams,
+                        1,
+                        stream -> reader.readStream(stream, false)
+                                .thenCompose(choose)
+                                .thenCompose(chosen -> append(stream, chosen, loop))
+                                .recover(StreamException.class, failure -> {
+                                    failures.add(failure);
+                                    return 0;
+                                })))
+                .thenCompose(counts -> failures.isEmpty()
+                        ? loop.completed(
+                                counts.stream().mapToInt(Integer::intValue).sum())
+                        : loop.failed(failures.get(0)));
+    }
+
+    private static Promise<Integer> append(LogStream stream, List<GroupRecord> changes, Loop loop) {
+        if (changes.isEmpty()) {
+            return loop.completed(0);
+        }
+        return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.takingOver()))
+                .thenCompose(writer -> Async.forEach(
+                                loop,
+                                changes,
+                                PARALLELISM,
+                                record -> loop.adopt(
+                                        writer.append(GroupLogFormat.encode(GroupLogFormat.Kind.CHANGE, record))))
+                        .thenCompose(done -> writer.close())
+                        .whenComplete((done, failure) -> {
+                            if (failure != null) {
+                                writer.abort();
+                            }
+                        })
+                        .thenApply(closed -> changes.size()));
+    }
+}

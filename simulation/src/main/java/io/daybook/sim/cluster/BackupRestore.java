@@ -1,0 +1,148 @@
+package io.daybook.sim.cluster;
+
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.ledger.BookieId;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.proto.AllowedWriters;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Takes a backup, loses all metadata at any later time, and follows the restore procedure of the manual. Writers keep
+ * appending throughout, and no acknowledgement is forgotten.
+ */
+final class BackupRestore {
+    private static final Duration WAIT = Duration.ofSeconds(90);
+    private static final int RUNS_MAX = 6;
+
+    private final SimCluster cluster;
+    private final SimWorld world;
+    private final Catalog catalog;
+    private final RestoreTool tool;
+    private final byte[] file;
+    private final Map<StreamId, Long> heads = new HashMap<>();
+    private Map<BookieId, Long> incarnations = Map.of();
+
+    /** Takes the backup. */
+    BackupRestore(SimCluster cluster, Catalog catalog) {
+        this.cluster = cluster;
+        this.world = cluster.world();
+        this.catalog = catalog;
+        this.tool = new RestoreTool(cluster);
+        this.file = tool.backUp();
+    }
+
+    /** Returns the heads of the streams when the metadata was lost. */
+    Map<StreamId, Long> heads() {
+        return heads;
+    }
+
+    /** Replaces the metadata store with an empty one, and loads the backup after a while. */
+    void loseAndLoad(Duration outage) {
+        world.metadata().outage(true);
+        catalog.streams()
+                .values()
+                .forEach(stream -> heads.put(
+                        stream.handle().id(),
+                        Objects.requireNonNull(cluster.stored(stream)).getHead()));
+        Catalog.NAMES.forEach(catalog::beginChange);
+        world.tolerate(MetadataRestore::isRejectedChange);
+        cluster.loseMetadata();
+        world.metadata().outage(false);
+        world.runFor(outage);
+        incarnations = tool.load(file).incarnations();
+    }
+
+    /** Runs the command once, and names the bookies that were drained. */
+    Findings reconcile(List<BookieId> drained, boolean acceptDataLoss) {
+        return tool.reconcile(new RestoreOptions(incarnations, List.of(), drained, WAIT, true, false, acceptDataLoss));
+    }
+
+    /** Checks that the command fails, and releases no stream that has had records. */
+    void checkFails(List<BookieId> drained) {
+        reconcile(drained, false);
+        for (TrackedStream stream : catalog.streams().values()) {
+            StreamRecord stored = cluster.stored(stream);
+            if (stored != null
+                    && stream.acknowledgedTail() > 0
+                    && stored.getConfig().getWriters() != AllowedWriters.NONE_UNTIL_RECONCILED) {
+                throw Invariant.LOSS_REPORTED.violation(
+                        "%s was released although an ack quorum of bookies lacks data".formatted(stream));
+            }
+        }
+    }
+
+    /**
+     * Repeats the command until no stream is held. The operator accepts a loss of data after the transient faults have ended, if a bookie
+     * is gone for good or repeating does not help. The later checks show that no record was lost all the same.
+     */
+    void reconcileAll(List<BookieId> drained, boolean bookieLost) {
+        for (int run = 0; run <= RUNS_MAX; run++) {
+            boolean accepting = run > (bookieLost ? 0 : RUNS_MAX / 2);
+            Findings findings = reconcile(drained, accepting);
+            List<LedgerOutcome> lost = findings.outcomes().stream()
+                    .filter(row -> row.outcome().equals(LedgerOutcome.LOST))
+                    .toList();
+            if (!lost.stream().allMatch(this::mayBeTruncation) || (accepting && !bookieLost && lost.isEmpty())) {
+                throw Invariant.LOSS_REPORTED.violation("nothing was lost, but the restore had to accept " + lost);
+            }
+            if (findings.count(LedgerOutcome.HELD) == 0) {
+                checkHeads();
+                return;
+            }
+            world.runFor(WAIT);
+        }
+        throw Invariant.PROGRESS.violation("streams stay held");
+    }
+
+    /** Bookies delete ledgers in any order, so a deletion that the loss has interrupted can look like a gap. */
+    private boolean mayBeTruncation(LedgerOutcome loss) {
+        return loss.reason().startsWith("no bookie")
+                && catalog.streams().values().stream().noneMatch(stream -> {
+                    StreamRecord stored = cluster.stored(stream);
+                    return stored != null
+                            && stored.getName().equals(loss.stream())
+                            && heads.getOrDefault(stream.handle().id(), 0L) == 0;
+                });
+    }
+
+    /** Accepts a loss of data, and checks that each stream with records is marked as one that may have lost some. */
+    void acceptLoss(List<BookieId> drained) {
+        reconcile(drained, true);
+        for (TrackedStream stream : catalog.streams().values()) {
+            StreamRecord stored = cluster.stored(stream);
+            if (stored != null && stream.acknowledgedTail() > 0 && !stored.hasShortenedEnd()) {
+                throw Invariant.LOSS_REPORTED.violation("%s is not marked as shortened".formatted(stream));
+            }
+        }
+        checkHeads();
+    }
+
+    /** Checks that nothing has truncated a stream further than before the loss. */
+    void checkHeads() {
+        for (TrackedStream stream : catalog.streams().values()) {
+            StreamRecord stored = cluster.stored(stream);
+            Long before = heads.get(stream.handle().id());
+            if (stored != null && before != null && stored.getHead() > Math.max(before, stream.truncatedBefore())) {
+                throw Invariant.RESTORE_SAFE.violation("the head of %s was %d before the loss, and is %d now"
+                        .formatted(stream, before, stored.getHead()));
+            }
+        }
+    }
+
+    void resumeCollection() {
+        checkHeads();
+        List<LedgerOutcome> needed = tool.neededLedgers();
+        if (!needed.isEmpty()) {
+            throw Invariant.RESTORE_SAFE.violation("the restore has left out " + needed);
+        }
+        tool.resumeCollection();
+    }
+}

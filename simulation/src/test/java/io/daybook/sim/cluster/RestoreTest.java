@@ -1,0 +1,622 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.config.DataSize;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.Replication;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.Codec;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.Replacement;
+import io.daybook.stream.metadata.SegmentEnding;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.metadata.proto.AllowedWriters;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.record.proto.ReplacementUse;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Scripted losses of the metadata, with complete bookies and the real backup and restore. */
+class RestoreTest {
+    private static final StreamConfig PLAIN = StreamConfig.DEFAULT.withCodec(Codec.NONE);
+    private static final Duration UNTIL_DELETED = Duration.ofMinutes(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
+    private static final int RECORD_BYTES = 4_000;
+
+    /** What is restored: a backup, or the files of ZooKeeper. */
+    enum Source {
+        BACKUP,
+        FILES
+    }
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world);
+    private final RestoreTool tool = new RestoreTool(cluster);
+    private final SimNode application = cluster.newNode("application");
+    private Namespace namespace = world.await(cluster.connect(application)).namespace();
+
+    @ParameterizedTest
+    @EnumSource
+    void keepsASegmentThatWasTrimmedAfterTheBackup(Source source) {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 200);
+        Runnable loss = backUp(source);
+        limit(Retention.of(DataSize.kibibytes(100)));
+        world.runFor(UNTIL_DELETED);
+        long head = describe().head();
+        assertThat(head).isPositive();
+
+        loss.run();
+        if (source == Source.FILES) {
+            assertThat(tool.neededLedgers()).as("why resume-gc refuses").isNotEmpty();
+        }
+        reconcile();
+
+        checkRecords(head, 200);
+        writeSegment(200, 201);
+        resumeCollection();
+        checkRecords(head, 201);
+    }
+
+    @Test
+    void acceptsAppendsToAStreamWhoseRecordsExpiredAfterTheBackup() {
+        world.await(namespace.create("s", PLAIN.withRetention(Retention.of(Duration.ofMinutes(1)))));
+        writeSegment(0, 20);
+        Runnable loss = backUp(Source.BACKUP);
+        world.runFor(UNTIL_DELETED);
+
+        loss.run();
+        reconcile();
+
+        writeSegment(20, 21);
+        checkRecords(20, 21);
+    }
+
+    @Test
+    void keepsTheNewestRecordsIfAFencedLedgerHasOutlivedItsTruncation() {
+        world.await(namespace.create("s", PLAIN));
+        append(world.await(namespace.openWriter("s")), 0, 10);
+        Runnable loss = backUp(Source.BACKUP);
+        writeSegment(10, 20);
+        writeSegment(20, 30);
+        long fenced = describe().segments().get(0).ledger();
+        long deleted = describe().segments().get(1).ledger();
+        world.await(world.await(namespace.open("s")).truncate(StartPosition.offset(20)));
+        runUntil(() -> !cluster.ledgers().containsKey(deleted) && !isStored(deleted));
+        assertThat(isStored(fenced)).isTrue();
+
+        loss.run();
+        reconcile();
+
+        checkRecords(20, 30);
+    }
+
+    @Test
+    void suspendsTheRetentionOfTheBackupUntilCollectionIsResumed() {
+        world.await(namespace.create("s", PLAIN.withRetention(Retention.of(DataSize.kibibytes(100)))));
+        Runnable loss = backUp(Source.BACKUP);
+        limit(Retention.FOREVER);
+        writeSegment(0, 100);
+        writeSegment(100, 200);
+
+        loss.run();
+        reconcile();
+        world.runFor(UNTIL_DELETED);
+        checkRecords(0, 200);
+
+        resumeCollection();
+        assertThat(describe().head()).isPositive();
+    }
+
+    @Test
+    void keepsAMergeThatWasUnderWayDuringTheBackup() {
+        world.await(namespace.create("s", PLAIN));
+        for (int i = 0; i < 20; i++) {
+            writeSegment(i, i + 1);
+        }
+        runUntil(() -> stored().hasRewriteLedgerId());
+        cluster.proxies().forEach(proxy -> proxy.node().pause(Duration.ofSeconds(2)));
+        Runnable loss = backUp(Source.BACKUP);
+        runUntil(() -> !stored().hasRewriteLedgerId());
+        assertThat(describe().segments()).hasSizeLessThan(5);
+        world.runFor(UNTIL_DELETED);
+
+        loss.run();
+        startProxies();
+        world.runFor(UNTIL_DELETED);
+        reconcile();
+
+        checkRecords(0, 20);
+    }
+
+    @Test
+    void takesTheNewestOfTwoMerges() {
+        world.await(namespace.create("s", PLAIN));
+        // A merge that starts the stream has no start time, and is therefore not merged again.
+        writeSegment(0, 1);
+        world.await(world.await(namespace.open("s")).truncate(StartPosition.offset(1)));
+        world.runFor(UNTIL_DELETED);
+        Runnable loss = backUp(Source.BACKUP);
+        for (int from = 1; from < 40; from += 20) {
+            for (int i = from; i < from + 20; i++) {
+                writeSegment(i, i + 1);
+            }
+            runUntil(() -> stored().hasRewriteLedgerId());
+            runUntil(() -> !stored().hasRewriteLedgerId());
+        }
+        // The first merge is still on the bookies, but is garbage.
+        long newest = describe().segments().get(0).ledger();
+        assertThat(describe().segments()).hasSize(1);
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+
+        loss.run();
+        reconcile();
+
+        assertThat(describe().segments()).extracting(StreamInfo.Segment::ledger).endsWith(newest);
+        checkRecords(1, 41);
+    }
+
+    @Test
+    void commitsNoMergeThatTheJanitorHasCancelled() {
+        world.await(namespace.create("s", PLAIN));
+        for (int i = 0; i < 20; i++) {
+            writeSegment(i, i + 1);
+        }
+        StreamMetadata before = metadata();
+        UpkeepMutations upkeep = new UpkeepMutations(0, 0);
+        Replacement merge = new Replacement(upkeep, before, before.segments(), ReplacementUse.USE_MERGE, "worker");
+        LedgerId copy = new LedgerId(1_000);
+        StreamMetadata begun = merge.begin(copy, 0).apply(before);
+        StreamMetadata collected = UpkeepMutations.collected(Set.of(copy))
+                .apply(upkeep.cancelRewrite(copy, 0).apply(begun));
+
+        Mutation commit = merge.commit(
+                copy, merge.label(begun), new SegmentEnding(merge.last().seq(), 0, 20, 21, 1, 0, 0, 0, false), 0);
+
+        assertThat(commit.done(collected)).as("the commit changes nothing").isTrue();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void recoversTheEntriesThatFollowALostEnsembleChange(Source source) {
+        world.await(namespace.create("s", PLAIN.withReplication(new Replication(2, 2, 2))));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        Runnable loss = backUp(source);
+        LedgerMetadata ledger = Objects.requireNonNull(
+                cluster.ledgers().get(describe().segments().get(0).ledger()));
+        ledger.fragments().get(0).bookies().forEach(bookie -> world.network().cutBoth("application", bookie.value()));
+        append(writer, 5, 10);
+        assertThat(describe().segments()).hasSize(1);
+
+        loss.run();
+        world.network().healAll();
+        reconcile();
+
+        writeSegment(10, 11);
+        checkRecords(0, 11);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void closesAndRepairsALedgerThatIsOpenAlthoughItsSegmentHasEnded(Source source) {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        long ledger = describe().segments().get(0).ledger();
+        String path = cluster.layout().root() + cluster.layout().tree().path(new LedgerId(ledger));
+        byte[] open = Objects.requireNonNull(world.metadata().node(path)).data();
+        world.await(writer.close());
+        // A writer that has outlived a restore ends its segment, although the closing of the ledger was lost.
+        world.await(application.metaStore().cas(path, open, MetaStore.ANY_VERSION, application.loop("tool")));
+
+        backUp(source).run();
+        reconcile();
+        resumeCollection();
+
+        LedgerMetadata restored = Objects.requireNonNull(cluster.ledgers().get(ledger));
+        assertThat(restored.closed()).isTrue();
+        cluster.bookie(restored.fragments().get(0).bookies().get(0)).retire();
+        world.runFor(UNTIL_DELETED);
+        assertThat(new StorageChecks(cluster).missingCopy(Set.of(ledger))).isNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletesALedgerThatHasMetadataButNoStreamLists(boolean streamDeleted) {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        String path = layout().stream(describe().id());
+        byte[] earlier = Objects.requireNonNull(world.metadata().node(path)).data();
+        writeSegment(5, 10);
+        long unlisted = describe().segments().get(1).ledger();
+        // A writer that has outlived a restore writes to a ledger which its stream then does not list.
+        world.await(application.metaStore().cas(path, earlier, MetaStore.ANY_VERSION, application.loop("tool")));
+        if (streamDeleted) {
+            cluster.proxies().forEach(proxy -> proxy.node().kill());
+            world.await(world.await(cluster.connect(cluster.newNode("operator")))
+                    .namespace()
+                    .delete("s"));
+        }
+
+        backUp(Source.FILES).run();
+        reconcile();
+        assertThat(tool.neededLedgers()).as("why resume-gc refuses").hasSize(streamDeleted ? 0 : 1);
+        assertThat(isStored(unlisted)).isTrue();
+        tool.resumeCollection();
+        world.runFor(UNTIL_DELETED);
+
+        assertThat(cluster.ledgers()).doesNotContainKey(unlisted);
+        assertThat(isStored(unlisted)).isFalse();
+    }
+
+    @Test
+    void keepsTheEntriesThatOnlyASuspectBookieHas() {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        long ledger = describe().segments().get(0).ledger();
+        List<ClusterBookie> ensemble =
+                Objects.requireNonNull(cluster.ledgers().get(ledger)).fragments().get(0).bookies().stream()
+                        .map(cluster::bookie)
+                        .toList();
+        Runnable loss = backUp(Source.BACKUP);
+        // The repair refills this bookie, which stays suspect while the ledger is open.
+        ensemble.get(0).wipe();
+        ensemble.get(0).node().restart();
+        runUntil(() -> ensemble.get(0).flushedEntries(ledger).length > 5);
+
+        loss.run();
+        ensemble.subList(1, 3).forEach(ClusterBookie::retire);
+        assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
+                .isOne();
+        RestoreOptions accepting =
+                new RestoreOptions(Map.of(), List.of(), List.of(), Duration.ZERO, false, false, true);
+        Map<StreamId, Long> shortened = tool.withNamespaces(
+                List.of(layout().root()),
+                reconciliation -> world.await(
+                        reconciliation.run(accepting).thenCompose(done -> reconciliation.shortenedStreams())));
+        reconcile(accepting);
+
+        assertThat(shortened).containsExactly(Map.entry(describe().id(), 5L));
+
+        checkRecords(0, 5);
+    }
+
+    @Test
+    void copiesAnUnacknowledgedEntryBeforeReadersCanSeeIt() {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        List<BookieId> ensemble = Objects.requireNonNull(
+                        cluster.ledgers().get(describe().segments().get(0).ledger()))
+                .fragments()
+                .get(0)
+                .bookies();
+        Runnable loss = backUp(Source.BACKUP);
+        ensemble.subList(1, 3).forEach(bookie -> world.network().cutBoth("application", bookie.value()));
+        CompletableFuture<AppendResult> pending = writer.append(LogRecord.of(text(5)));
+        world.runFor(Duration.ofMillis(100));
+        assertThat(pending).isNotDone();
+        application.kill();
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+
+        loss.run();
+        tool.reconcile(RestoreOptions.immediate(false));
+        cluster.bookie(ensemble.get(0)).retire();
+
+        world.network().healAll();
+        startClients();
+        checkRecords(0, 6);
+    }
+
+    @Test
+    void restoresMoreSegmentsThanOneWriteHolds() {
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+        world.await(namespace.create("s", PLAIN.withReplication(new Replication(1, 1, 1))));
+        Runnable loss = backUp(Source.BACKUP);
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        for (int i = 0; i < 1_100; i++) {
+            append(writer, i, i + 1);
+            world.await(writer.roll());
+        }
+
+        loss.run();
+        AtomicBoolean interrupted = new AtomicBoolean();
+        interruptAfterFirstWrite(interrupted);
+        reconcile();
+
+        assertThat(interrupted).isTrue();
+        writeSegment(1_100, 1_101);
+        checkRecords(0, 1_101);
+    }
+
+    @Test
+    void failsIfTheOnlyCopyOfAnOlderSegmentIsLost() {
+        world.await(namespace.create("s", PLAIN.withReplication(new Replication(1, 1, 1))));
+        writeSegment(0, 5);
+        world.await(
+                world.await(namespace.open("s")).configure(config -> config.withReplication(new Replication(3, 3, 2))));
+        writeSegment(5, 10);
+        ClusterBookie only = cluster.bookie(Objects.requireNonNull(
+                        cluster.ledgers().get(describe().segments().get(0).ledger()))
+                .fragments()
+                .get(0)
+                .bookies()
+                .get(0));
+        Runnable loss = backUp(Source.BACKUP);
+        only.wipe();
+        only.node().restart();
+
+        loss.run();
+
+        assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
+                .isOne();
+    }
+
+    @Test
+    void findsANamespaceBelowAnotherRootByItsLedgers() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        backUp(Source.FILES).run();
+
+        List<String> found = tool.withNamespaces(
+                List.of(),
+                reconciliation -> world.await(reconciliation
+                        .run(RestoreOptions.immediate(false))
+                        .thenApply(done -> reconciliation.namespaces())));
+
+        assertThat(found).containsExactly(layout().root());
+    }
+
+    @Test
+    void movesACursorBackToTheEndOfAStreamThatWasDeletedAfterTheBackup() {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        world.await(writer.flush());
+        world.runFor(Duration.ofSeconds(5));
+        assertThat(offsetOfNewCursor("c")).isEqualTo(5);
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(writer.close());
+        world.await(namespace.delete("s"));
+        world.runFor(UNTIL_DELETED);
+
+        loss.run();
+        reconcile();
+
+        writeSegment(0, 6);
+        assertThat(offsetOfNewCursor("c")).isZero();
+    }
+
+    @Test
+    void truncatesByTimeAfterARestore() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.BACKUP);
+        writeSegment(5, 10);
+        world.runFor(UNTIL_DELETED);
+        Instant between = Instant.ofEpochMilli(application.clock().millis());
+        world.runFor(UNTIL_DELETED);
+        writeSegment(10, 15);
+
+        loss.run();
+        reconcile();
+
+        world.await(world.await(namespace.open("s")).truncate(StartPosition.time(between)));
+        checkRecords(10, 15);
+    }
+
+    @Test
+    void startsALostCursorWhereTheBackupEnds() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.BACKUP);
+        writeSegment(5, 10);
+
+        loss.run();
+        reconcile();
+
+        assertThat(offsetOfNewCursor("lost")).isEqualTo(5);
+        resumeCollection();
+        assertThat(offsetOfNewCursor("new")).isEqualTo(10);
+    }
+
+    @Test
+    void restoresANewerStreamUnderAGeneratedName() {
+        Runnable loss = backUp(Source.BACKUP);
+        StreamId id =
+                world.await(namespace.create("s", PLAIN.withEventTimes(true))).id();
+        writeSegment(0, 5);
+
+        loss.run();
+        Findings findings = reconcile();
+
+        String name = StreamName.ofRestored(id).value();
+        assertThat(findings.outcomes())
+                .anySatisfy(row -> assertThat(row.reason()).endsWith("which was called s"));
+        assertThat(world.await(namespace.list(""))).containsExactly(name);
+        world.await(world.await(namespace.open(name)).rename("s"));
+        assertThat(describe().config().eventTimes()).isTrue();
+        writeSegment(5, 6);
+        checkRecords(0, 6);
+    }
+
+    /** Saves the metadata. The result stops all clients, loses the metadata, and puts the saved state in its place. */
+    private Runnable backUp(Source source) {
+        SimMetadata.Backup files = world.metadata().backup();
+        byte[] file = source == Source.BACKUP ? tool.backUp() : new byte[0];
+        return () -> {
+            world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+            application.kill();
+            cluster.proxies().forEach(proxy -> proxy.node().kill());
+            world.metadata().outage(true);
+            if (source == Source.FILES) {
+                world.metadata().restore(files);
+            } else {
+                cluster.loseMetadata();
+            }
+            world.metadata().outage(false);
+            if (source == Source.BACKUP) {
+                tool.load(file);
+            }
+            world.runFor(Duration.ofSeconds(30));
+        };
+    }
+
+    private Findings reconcile() {
+        return reconcile(RestoreOptions.immediate(false));
+    }
+
+    private Findings reconcile(RestoreOptions options) {
+        Findings findings = tool.reconcile(options);
+        assertThat(findings.count(LedgerOutcome.HELD))
+                .as("%s", findings.outcomes())
+                .isZero();
+        startClients();
+        return findings;
+    }
+
+    private void startClients() {
+        startProxies();
+        application.restart();
+        namespace = world.await(cluster.connect(application)).namespace();
+    }
+
+    private void startProxies() {
+        cluster.proxies().stream()
+                .filter(proxy -> !proxy.node().alive())
+                .forEach(proxy -> proxy.node().restart());
+    }
+
+    private void resumeCollection() {
+        assertThat(tool.neededLedgers()).isEmpty();
+        tool.resumeCollection();
+        world.runFor(UNTIL_DELETED);
+    }
+
+    private void interruptAfterFirstWrite(AtomicBoolean interrupted) {
+        StreamRecord stream = stored();
+        if (stream.getPagesCount() == 0) {
+            world.later(10_000, () -> interruptAfterFirstWrite(interrupted));
+        } else if (stream.getConfig().getWriters() == AllowedWriters.NONE_UNTIL_RECONCILED) {
+            interrupted.set(true);
+            world.metadata().outage(true);
+            world.later(Duration.ofMinutes(2).toNanos(), () -> world.metadata().outage(false));
+        }
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        long deadline = world.now() + UNTIL_DELETED.toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(world.now()).isLessThan(deadline);
+            world.runFor(POLL_INTERVAL);
+        }
+    }
+
+    private void limit(Retention retention) {
+        world.await(world.await(namespace.open("s")).configure(config -> config.withRetention(retention)));
+    }
+
+    private void writeSegment(int from, int to) {
+        StreamWriter writer = world.await(namespace.openWriter("s", WriterOptions.takingOver()));
+        append(writer, from, to);
+        world.await(writer.close());
+    }
+
+    private void append(StreamWriter writer, int from, int to) {
+        for (int offset = from; offset < to; offset++) {
+            assertThat(world.await(writer.append(LogRecord.of(text(offset)))).firstOffset())
+                    .isEqualTo(offset);
+        }
+    }
+
+    private static String text(long offset) {
+        return offset + " " + "x".repeat(RECORD_BYTES);
+    }
+
+    private void checkRecords(long head, long tail) {
+        assertThat(describe().head()).isEqualTo(head);
+        assertThat(describe().tail()).isEqualTo(tail);
+        try (StreamReader reader = world.await(namespace.openReader("s"))) {
+            for (long offset = head; offset < tail; offset++) {
+                assertThat(world.await(reader.next(1, 1, UNTIL_DELETED)))
+                        .extracting(ReadRecord::text)
+                        .containsExactly(text(offset));
+            }
+        }
+    }
+
+    private long offsetOfNewCursor(String name) {
+        return world.await(world.await(namespace.open("s"))
+                        .openCursor(name, CursorOptions.DEFAULT.withStart(StartPosition.tail())))
+                .offset();
+    }
+
+    private boolean isStored(long ledger) {
+        return cluster.bookies().stream().anyMatch(bookie -> bookie.flushedEntries(ledger).length > 0);
+    }
+
+    private StreamInfo describe() {
+        return world.await(namespace.describe("s"));
+    }
+
+    private NamespaceLayout layout() {
+        return NamespaceLayout.of(
+                cluster.namespaceConfig().streamRoot(),
+                cluster.namespaceConfig().namespace());
+    }
+
+    private StreamMetadata metadata() {
+        return Objects.requireNonNull(world.await(new StreamNodes(application.metaStore(), layout())
+                        .readLinearizable(describe().id(), application.loop("tool"))))
+                .value();
+    }
+
+    /** Returns the node of the only stream, without a request. */
+    private StreamRecord stored() {
+        String bucket = layout().streams() + "/"
+                + world.metadata().children(layout().streams()).get(0);
+        return StreamMetadataFormat.parse(Objects.requireNonNull(world.metadata()
+                        .node(bucket + "/" + world.metadata().children(bucket).get(0)))
+                .data());
+    }
+}

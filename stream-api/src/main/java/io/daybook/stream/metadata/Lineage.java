@@ -1,0 +1,27 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.record.proto.ReplacementLabel;
+
+/**
+ * Which content a segment has.
+ *
+ * @param version the version of a replacement, or 0 for the ledger of a writer
+ * @param firstSeq the number of the first segment that a merge has replaced, or 0 if there was no merge
+ * @param firstEpoch the epoch of that segment, or 0 if there was no merge
+ * @hidden
+ */
+@Internal
+public record Lineage(long version, long firstSeq, long firstEpoch) {
+    public static final Lineage ORIGINAL = new Lineage(0, 0, 0);
+
+    /** Returns the lineage of the content that a segment start describes. */
+    public static Lineage of(ReplacementLabel label, long seq) {
+        boolean merged = label.getVersion() > 0 && label.getFirstSeq() < seq;
+        return new Lineage(label.getVersion(), merged ? label.getFirstSeq() : 0, merged ? label.getFirstEpoch() : 0);
+    }
+
+    public boolean isMerged() {
+        return firstSeq != 0;
+    }
+}

@@ -1,0 +1,107 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.ledger.LedgerId;
+import io.daybook.stream.metadata.UpkeepMutations.MaintenanceMutation;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.record.proto.ReplacementLabel;
+import io.daybook.stream.record.proto.ReplacementUse;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes of a stream's metadata with which one ledger replaces a <em>run</em> of adjacent ended segments.
+ * {@link #begin} registers the ledger in the stream's only rewrite slot, and assigns its version. {@link #commit} lists
+ * it. Either turns the ledger into garbage instead if the run or the retention has changed, or if the stream is held.
+ *
+ * @param before the metadata from which the run was chosen
+ * @param worker the id of the worker, or null for the janitor
+ * @hidden
+ */
+@Internal
+public record Replacement(
+        UpkeepMutations upkeep,
+        StreamMetadata before,
+        List<SegmentInfo> run,
+        ReplacementUse use,
+        @Nullable String worker) {
+
+    public Replacement {
+        run = List.copyOf(run);
+    }
+
+    /** Returns the segment whose number, epoch and creation time the result has. */
+    public SegmentInfo last() {
+        return run.get(run.size() - 1);
+    }
+
+    /** Returns what the segment start says about the replacement. {@code begun} is the result of {@link #begin}. */
+    public ReplacementLabel label(StreamMetadata begun) {
+        return ReplacementLabel.newBuilder()
+                .setVersion(begun.stored().getLastVersion())
+                .setUse(use)
+                .setFirstSeq(run.get(0).firstSeq())
+                .setFirstEpoch(run.get(0).firstEpoch())
+                .setEndOffset(last().endOffset())
+                .setSourceVersion(last().lineage().version())
+                .build();
+    }
+
+    /** Registers {@code copy}. The ledger of any earlier attempt becomes garbage. */
+    public Mutation begin(LedgerId copy, long nowMillis) {
+        return new MaintenanceMutation("begin-rewrite", current -> current.references(copy), current -> {
+            if (indexOfRun(current) < 0) {
+                return current.with(next -> next.garbage.add(upkeep.unused(copy, nowMillis)));
+            }
+            return upkeep.withoutRewrite(current, nowMillis).with(next -> {
+                StreamRecord.Builder stored = next.stored.toBuilder()
+                        .setRewriteLedgerId(copy.value())
+                        .setLastVersion(next.stored.getLastVersion() + 1);
+                if (worker != null) {
+                    stored.getRewriteBuilder().setLedgerId(copy.value()).setWorker(worker);
+                }
+                next.stored = stored.build();
+            });
+        });
+    }
+
+    /** Replaces the run with {@code copy}. A trim also truncates the stream to the start of the copy. */
+    public Mutation commit(LedgerId copy, ReplacementLabel label, SegmentEnding content, long nowMillis) {
+        return new MaintenanceMutation("finish-rewrite", current -> !copy.equals(current.rewriteLedger()), current -> {
+            int index = indexOfRun(current);
+            if (index < 0) {
+                return upkeep.withoutRewrite(current, nowMillis);
+            }
+            int first = use == ReplacementUse.USE_TRIM ? 0 : index;
+            return current.with(next -> {
+                for (SegmentInfo old : current.segments().subList(first, index + run.size())) {
+                    next.drop(old, upkeep.notBefore(old, nowMillis), !old.closedByRecovery());
+                }
+                next.segments.add(first, last().replaced(copy, content, Lineage.of(label, last().seq())));
+                next.stored = next.stored.toBuilder()
+                        .clearRewriteLedgerId()
+                        .clearRewrite()
+                        .build();
+                if (use == ReplacementUse.USE_TRIM) {
+                    next.head = Math.max(current.head(), content.startOffset());
+                } else {
+                    StreamFeature.MERGE.setIn(next);
+                }
+            });
+        });
+    }
+
+    /** Returns where the run starts in the stream's segments, or -1 if it may no longer be replaced. */
+    private int indexOfRun(StreamMetadata current) {
+        // The caller has checked that the owner in its metadata supports merging, but a later owner may not.
+        boolean supported = use == ReplacementUse.USE_TRIM
+                || StreamFeature.MERGE.isSetIn(current)
+                || current.owner() == null
+                || current.epoch() == before.epoch();
+        boolean permitted = supported
+                && !RestoreMutations.isHeld(current)
+                && current.config().retention().equals(before.config().retention());
+        return permitted ? Collections.indexOfSubList(current.segments(), run) : -1;
+    }
+}

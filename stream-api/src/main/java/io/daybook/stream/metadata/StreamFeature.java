@@ -1,0 +1,48 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.metadata.proto.Feature;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Something that a stream can require of every release that opens it.
+ *
+ * @hidden
+ */
+@Internal
+public enum StreamFeature {
+    /** A segment can replace several. A reader without this feature would take that for a metadata restore. */
+    MERGE(Feature.FEATURE_MERGE);
+
+    private final Feature stored;
+
+    StreamFeature(Feature stored) {
+        this.stored = stored;
+    }
+
+    public Feature stored() {
+        return stored;
+    }
+
+    /** Returns the name in commands and messages. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns the stored form of all features of this release. */
+    public static List<Feature> supported() {
+        return Arrays.stream(values()).map(StreamFeature::stored).toList();
+    }
+
+    public boolean isSetIn(StreamMetadata stream) {
+        return stream.stored().getFeaturesList().contains(stored);
+    }
+
+    void setIn(StreamMetadata.Draft draft) {
+        if (!draft.stored.getFeaturesList().contains(stored)) {
+            draft.stored = draft.stored.toBuilder().addFeatures(stored).build();
+        }
+    }
+}
