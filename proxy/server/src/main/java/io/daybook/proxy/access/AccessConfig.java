@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param authorities the CA certificates for connections to the identity provider, or null for the JVM's defaults
  * @param refreshInterval how often the provider's keys are downloaded
  * @param ticketLife the longest lifetime of a {@link Ticket}
+ * @param credential a file with the bearer token for downloads from the identity provider, or null
  */
 public record AccessConfig(
         List<Path> keys,
@@ -30,7 +31,8 @@ public record AccessConfig(
         @Nullable URI jwksUrl,
         @Nullable Path authorities,
         Duration refreshInterval,
-        Duration ticketLife) {
+        Duration ticketLife,
+        @Nullable Path credential) {
     private static final String SECURE_URL = "must be an https URL, or an http URL of a loopback address";
     private static final Duration LIFETIME_LIMIT = Duration.ofDays(366);
 
@@ -47,6 +49,19 @@ public record AccessConfig(
                 SECURE_URL);
         Check.positive("refreshInterval", refreshInterval);
         Check.positive("ticketLife", ticketLife);
+    }
+
+    /** Creates a configuration that downloads keys without a credential. */
+    public AccessConfig(
+            List<Path> keys,
+            String audience,
+            Duration lifeMax,
+            String issuer,
+            @Nullable URI jwksUrl,
+            @Nullable Path authorities,
+            Duration refreshInterval,
+            Duration ticketLife) {
+        this(keys, audience, lifeMax, issuer, jwksUrl, authorities, refreshInterval, ticketLife, null);
     }
 
     /** Creates a configuration with keys from files, and without an issuer check. */
@@ -71,6 +86,7 @@ public record AccessConfig(
             issuer = "";
         }
         Path authorities = section.path("authorities", Path.of(""));
+        Path credential = section.path("download-credential", Path.of(""));
         String audience = section.text("audience", NONE.audience);
         if (audience.isBlank()) {
             section.problem("audience", "is empty; name the cluster, such as daybook");
@@ -84,7 +100,12 @@ public record AccessConfig(
                 jwksUrl,
                 authorities.toString().isEmpty() ? null : authorities,
                 section.duration("refresh-interval", NONE.refreshInterval, Duration.ofSeconds(1), Duration.ofDays(1)),
-                section.duration("ticket-life", NONE.ticketLife, Duration.ofSeconds(1), Duration.ofDays(1)));
+                section.duration("ticket-life", NONE.ticketLife, Duration.ofSeconds(1), Duration.ofDays(1)),
+                credential.toString().isEmpty() ? null : credential);
+        if (config.credential != null && !config.downloadsKeys()) {
+            section.problem(
+                    "download-credential", "has no effect, because no keys are downloaded; set proxy.tokens.jwks-url");
+        }
         if (config.authorities != null && !config.downloadsKeys()) {
             section.problem("authorities", "has no effect, because no keys are downloaded; set proxy.tokens.jwks-url");
         }

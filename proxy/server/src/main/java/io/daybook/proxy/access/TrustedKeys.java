@@ -61,7 +61,8 @@ final class TrustedKeys implements AutoCloseable {
         this.clock = clock;
         this.nextRequestedDownloadNanos = clock.nanos();
         this.provider = config.downloadsKeys()
-                ? new IssuerClient(config.issuer(), config.jwksUrl(), config.authorities(), DOWNLOAD_TIMEOUT)
+                ? new IssuerClient(
+                        config.issuer(), config.jwksUrl(), config.authorities(), config.credential(), DOWNLOAD_TIMEOUT)
                 : null;
         for (Path file : config.keys()) {
             onLoaded(file.toString(), KeyFiles.verificationKeys(file));

@@ -25,6 +25,7 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -43,6 +44,7 @@ public final class IssuerClient {
     private final String issuer;
     private final @Nullable URI keysUrl;
     private final Duration timeout;
+    private final @Nullable Path credential;
 
     /**
      * Creates a client. It sends no request yet.
@@ -53,6 +55,21 @@ public final class IssuerClient {
      * @throws IllegalArgumentException if {@code authorities} cannot be used
      */
     public IssuerClient(String issuer, @Nullable URI keysUrl, @Nullable Path authorities, Duration timeout) {
+        this(issuer, keysUrl, authorities, null, timeout);
+    }
+
+    /**
+     * Creates a client that authenticates itself, as the issuer of Kubernetes requires.
+     *
+     * @param credential a file with a bearer token, which is read again for each request, or null
+     */
+    public IssuerClient(
+            String issuer,
+            @Nullable URI keysUrl,
+            @Nullable Path authorities,
+            @Nullable Path credential,
+            Duration timeout) {
+        this.credential = credential;
         HttpClient.Builder builder =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(timeout);
         if (authorities != null) {
@@ -123,13 +140,25 @@ public final class IssuerClient {
     }
 
     private CompletableFuture<String> get(URI url) {
-        HttpRequest request = HttpRequest.newBuilder(url)
-                .header("Accept", "application/json, application/jwk-set+json")
-                .build();
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(url).header("Accept", "application/json, application/jwk-set+json");
+        // The discovery document can name any host, which must not get the credential.
+        if (credential != null
+                && (url.equals(keysUrl)
+                        || Objects.equals(url.getAuthority(), URI.create(issuer).getAuthority()))) {
+            try {
+                request.header(
+                        "Authorization",
+                        "Bearer " + Files.readString(credential).strip());
+            } catch (IOException | IllegalArgumentException unusable) {
+                // The message of an invalid header would contain the token.
+                return CompletableFuture.failedFuture(failure(url, "cannot read a token from " + credential));
+            }
+        }
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         CompletableFuture<HttpResponse<Void>> outcome = new CompletableFuture<>();
         CompletableFuture<HttpResponse<Void>> exchange = http.sendAsync(
-                request,
+                request.build(),
                 BodyHandlers.ofByteArrayConsumer(chunk -> chunk.ifPresent(bytes -> {
                     if (body.size() + bytes.length > RESPONSE_BYTES_MAX) {
                         outcome.completeExceptionally(new IOException("the response is larger than 1 MiB"));

@@ -50,7 +50,9 @@ public record TokenVerifier(String audience, String issuer, Duration lifetimeMax
         if (!issuer.isEmpty() && !issuer.equals(claims.get("iss"))) {
             throw rejected("its issuer (iss) is not " + issuer);
         }
-        Object audiences = claims.get("aud");
+        // An access token of Amazon Cognito has no audience, but names the client that it was issued to.
+        boolean cognito = !issuer.isEmpty() && !claims.containsKey("aud") && "access".equals(claims.get("token_use"));
+        Object audiences = claims.get(cognito ? "client_id" : "aud");
         if (!(audiences instanceof List<?> list ? list.contains(audience) : audience.equals(audiences))) {
             throw rejected("its audience (aud) does not include " + audience);
         }

@@ -9,11 +9,13 @@ import com.sun.net.httpserver.HttpsServer;
 import io.daybook.base.tls.TestAuthority;
 import io.daybook.base.tls.TlsCredentials;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Duration;
+import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,22 @@ class IssuerClientTest {
                             .join())
                     .extracting(TokenKey::id)
                     .containsExactly("k1");
+        }
+    }
+
+    @Test
+    void sendsTheCurrentCredential(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("token");
+        try (TestIssuer issuer = new TestIssuer()) {
+            issuer.publish(TestSigner.RSA.jwk(""));
+            IssuerClient client = new IssuerClient(issuer.url(), null, null, file, TIMEOUT);
+            assertThatThrownBy(client.fetchKeys()::join).hasMessageContaining("cannot read a token from " + file);
+
+            for (String token : List.of("first", "rotated")) {
+                Files.writeString(file, token + "\n");
+                assertThat(client.fetchKeys().join()).hasSize(1);
+                assertThat(issuer.authorization()).isEqualTo("Bearer " + token);
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** An OpenID Connect provider on a loopback port, which serves its metadata and its keys. */
 public final class TestIssuer implements AutoCloseable {
@@ -17,6 +18,7 @@ public final class TestIssuer implements AutoCloseable {
     private volatile String keys = TestSigner.jwkSet();
     private volatile int status = 200;
     private volatile boolean stalled;
+    private volatile @Nullable String authorization;
 
     public TestIssuer() throws IOException {
         this(HttpServer.create());
@@ -37,6 +39,7 @@ public final class TestIssuer implements AutoCloseable {
 
     private void respond(HttpExchange exchange, String body) throws IOException {
         exchange.getResponseHeaders().set("Connection", "close");
+        authorization = exchange.getRequestHeaders().getFirst("Authorization");
         exchange.sendResponseHeaders(status, 0);
         exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
         exchange.getResponseBody().flush();
@@ -65,6 +68,12 @@ public final class TestIssuer implements AutoCloseable {
     /** Leaves each further response unfinished. */
     void stall() {
         stalled = true;
+    }
+
+    /** Returns the header Authorization of the last request. */
+    @Nullable
+    String authorization() {
+        return authorization;
     }
 
     /** Returns how often the keys were requested. */

@@ -199,6 +199,23 @@ class TokenVerifierTest {
     }
 
     @Test
+    void takesTheClientOfACognitoAccessTokenAsItsAudience() {
+        String issuer = "https://id.example";
+        String claims = CLAIMS.replace(
+                "'aud':'daybook'", "'iss':'https://id.example','token_use':'access','client_id':'daybook'");
+
+        assertThat(verify(hmac(BYTES, HS256, claims), SECRET, issuer)).isEqualTo(ALICE);
+        assertRejected(hmac(BYTES, HS256, claims), SECRET, "audience");
+        for (String other : List.of(
+                claims.replace("'daybook'", "'other'"),
+                claims.replace("'access'", "'id'"),
+                claims.replace("'iss'", "'aud':'other','iss'"))) {
+            assertThatThrownBy(() -> verify(hmac(BYTES, HS256, other), SECRET, issuer))
+                    .hasMessageContaining("audience");
+        }
+    }
+
+    @Test
     void rejectsMalformedCompactTokens() {
         String valid = hmac(BYTES, HS256, CLAIMS);
         String nested = hmac(BYTES, "{'alg':'HS256','x':" + "[".repeat(7_000) + "]".repeat(7_000) + "}", CLAIMS);
