@@ -284,6 +284,10 @@ final class LedgerRebuild {
     Promise<Void> close(End end) {
         LedgerMetadata before = stored;
         boolean closed = before != null && before.closed() && before.lastEntry() == end.entry();
+        if (closed && probe.doubt() != null && holders.all().nextClearBit(0) <= end.entry()) {
+            // The ensembles must still name the missing bookies when these return.
+            return loop.completed(null);
+        }
         long missing =
                 before == null ? Long.MAX_VALUE : holders.missingCopies(before.fragments(), replication, end.entry());
         List<Fragment> derived = closed && missing == 0 ? null : holders.fragments(replication, end.entry());

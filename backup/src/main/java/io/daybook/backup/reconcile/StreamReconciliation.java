@@ -121,7 +121,7 @@ final class StreamReconciliation {
             }
             return ledger.fence().thenCompose(done -> ledger.examine()).thenCompose(fenced -> {
                 String doubt = probe.doubt();
-                if (doubt != null || !fenced.isPresent()) {
+                if ((doubt != null && !context.options().acceptDataLoss()) || !fenced.isPresent()) {
                     report(
                             id,
                             LedgerOutcome.KEPT,

@@ -108,9 +108,10 @@ public final class BackupCalls {
             } catch (CompletionException failure) {
                 String problem = "cannot check all offsets of the Kafka groups in %s: %s"
                         .formatted(path, Futures.cause(failure).getMessage());
-                if (!options.acceptDataLoss()) {
-                    throw new CommandFailure(
-                            ExitCode.PROBLEMS, problem + "; run the command again, or add --accept-data-loss", failure);
+                // The failure may be temporary, so only a run that has released nothing may give the correction up.
+                if (!options.acceptDataLoss() || findings.count(LedgerOutcome.LOST) > 0) {
+                    findings.outcomes().add(new LedgerOutcome("", path, "", LedgerOutcome.HELD, 0, problem));
+                    continue;
                 }
                 System.err.println(problem + "; reset the offsets of the groups that skip records");
             }

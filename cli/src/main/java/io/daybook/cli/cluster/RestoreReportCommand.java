@@ -44,9 +44,7 @@ final class RestoreReportCommand extends ConnectedCommand {
                     "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them; also give streams the rewritten segments that they lack, and create the streams that the metadata lacks")
     private boolean repair;
 
-    @Option(
-            names = "--accept-data-loss",
-            description = "with --repair, release the newer streams even if bookies are missing")
+    @Option(names = "--accept-data-loss", description = "with --repair, continue without the bookies that are missing")
     private boolean acceptDataLoss;
 
     record ReportRow(String bookie, String reason, long count, String ledgers) {}
@@ -91,7 +89,7 @@ final class RestoreReportCommand extends ConnectedCommand {
                                     Map.of(), List.of(), List.of(), Duration.ZERO, false, false, acceptDataLoss))
                     .outcomes()
                     .stream()
-                    .filter(row -> !row.stream().isEmpty())
+                    .filter(row -> !row.namespace().isEmpty())
                     .forEach(row -> System.err.printf(
                             "stream %s%s: %s: %s%n",
                             row.stream(),

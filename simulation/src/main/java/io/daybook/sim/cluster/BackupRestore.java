@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Takes a backup, loses all metadata at any later time, and follows the restore procedure of the manual. Writers keep
@@ -21,6 +23,7 @@ import java.util.Objects;
 final class BackupRestore {
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int RUNS_MAX = 6;
+    private static final Pattern LOST_RANGE = Pattern.compile("offsets \\d+ to (\\d+)");
 
     private final SimCluster cluster;
     private final SimWorld world;
@@ -104,12 +107,14 @@ final class BackupRestore {
 
     /** Bookies delete ledgers in any order, so a deletion that the loss has interrupted can look like a gap. */
     private boolean mayBeTruncation(LedgerOutcome loss) {
+        Matcher range = LOST_RANGE.matcher(loss.reason());
+        long lastOffset = range.find() ? Long.parseLong(range.group(1)) : 0;
         return loss.reason().startsWith("no bookie")
                 && catalog.streams().values().stream().noneMatch(stream -> {
                     StreamRecord stored = cluster.stored(stream);
                     return stored != null
                             && stored.getName().equals(loss.stream())
-                            && heads.getOrDefault(stream.handle().id(), 0L) == 0;
+                            && heads.getOrDefault(stream.handle().id(), 0L) <= lastOffset;
                 });
     }
 

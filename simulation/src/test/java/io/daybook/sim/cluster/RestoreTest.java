@@ -235,6 +235,29 @@ class RestoreTest {
         checkRecords(0, 11);
     }
 
+    @Test
+    void recoversTheEntriesThatFollowALostEnsembleChangeWithoutALostBookie() {
+        world.await(namespace.create("s", PLAIN.withReplication(new Replication(2, 2, 2))));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        Runnable loss = backUp(Source.FILES);
+        List<BookieId> former = Objects.requireNonNull(
+                        cluster.ledgers().get(describe().segments().get(0).ledger()))
+                .fragments()
+                .get(0)
+                .bookies();
+        former.forEach(bookie -> world.network().cutBoth("application", bookie.value()));
+        append(writer, 5, 10);
+
+        loss.run();
+        cluster.bookie(former.get(0)).retire();
+        world.network().healAll();
+        reconcile(new RestoreOptions(Map.of(), List.of(), List.of(), Duration.ZERO, false, false, true));
+
+        writeSegment(10, 11);
+        checkRecords(0, 11);
+    }
+
     @ParameterizedTest
     @EnumSource
     void closesAndRepairsALedgerThatIsOpenAlthoughItsSegmentHasEnded(Source source) {
