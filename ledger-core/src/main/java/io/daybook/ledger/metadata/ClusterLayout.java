@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -68,16 +69,19 @@ public record ClusterLayout(
      */
     public static Promise<ClusterLayout> open(MetaStore store, MetadataUri uri, Loop loop) {
         String root = uri.root();
-        return Async.on(loop, () -> readTree(store, uri, loop)).thenCompose(tree -> {
+        AtomicLong session = new AtomicLong();
+        return Async.on(loop, () -> readTree(store, uri, session, loop)).thenCompose(tree -> {
             if (uri.tree() != null && uri.tree() != tree) {
                 throw new MetaException(
                         Kind.REFUSED,
                         "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
                                 .formatted(uri, tree.uriName(), tree.uriName()));
             }
-            return new ConditionalWrites(store)
+            // A later session may be with a ZooKeeper that has lost its data. A root in it would prevent a restore.
+            MetaStore same = store.inSession(session.get());
+            return new ConditionalWrites(same)
                     .ensure(root + "/available/readonly", loop)
-                    .thenCompose(done -> store.get(root + "/INSTANCEID", loop))
+                    .thenCompose(done -> same.get(root + "/INSTANCEID", loop))
                     .thenCompose(node -> {
                         String instance = node == null ? null : instanceId(root, node.data());
                         return new ExtensionRoot(store, root, loop)
@@ -102,7 +106,8 @@ public record ClusterLayout(
                 });
     }
 
-    private static Promise<LedgerTree> readTree(MetaStore store, MetadataUri uri, Loop loop) {
+    /** @param session receives the id of the session that has found the cluster */
+    private static Promise<LedgerTree> readTree(MetaStore store, MetadataUri uri, AtomicLong session, Loop loop) {
         return store.getLinearizable(uri.root(), loop)
                 .thenCompose(node -> {
                     if (node == null) {
@@ -117,6 +122,7 @@ public record ClusterLayout(
                                 "the cluster at %s is being restored from a backup; wait for 'daybook cluster restore', or run it again if it was interrupted"
                                         .formatted(uri));
                     }
+                    session.set(store.sessionId());
                     return store.get(uri.root() + "/LAYOUT", loop);
                 })
                 .thenCompose(layout -> layout != null

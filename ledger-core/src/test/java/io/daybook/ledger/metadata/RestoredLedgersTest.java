@@ -1,9 +1,12 @@
 package io.daybook.ledger.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
@@ -11,12 +14,14 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.Replication;
+import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -90,6 +95,29 @@ final class RestoredLedgersTest {
         LedgerId highest = new LedgerId(Long.MAX_VALUE);
         assertThat(LedgerTree.isId(highest.toString())).isTrue();
         assertThat(LedgerTree.isId("9223372036854775808")).isFalse();
+    }
+
+    @Test
+    void createsNothingIfTheMetadataIsLostWhileAClusterIsOpened() {
+        init("hierarchical");
+        MetaStore store = new ForwardingMetaStore(node.metaStore()) {
+            @Override
+            public Promise<MetaStore.@Nullable Node> get(String path, Loop caller) {
+                Promise<MetaStore.@Nullable Node> read = super.get(path, caller);
+                return !path.equals("/ledgers/LAYOUT")
+                        ? read
+                        : read.thenCompose(found -> {
+                            world.metadata().lose();
+                            return Async.delay(caller, Duration.ofMinutes(1))
+                                    .<MetaStore.@Nullable Node>thenApply(reconnected -> found);
+                        });
+            }
+        };
+
+        assertThatThrownBy(() -> world.await(ClusterLayout.open(store, MetadataUri.parse("zk://zk/ledgers"), loop)))
+                .isInstanceOf(MetaException.class);
+
+        assertThat(world.metadata().node("/ledgers")).isNull();
     }
 
     @Test
