@@ -101,7 +101,7 @@ class ClusterCommandsTest {
             assertThat(report.text()).containsPattern("down +missing +4 +3-5,9");
             assertThat(run("cluster", "resume-gc").code()).isEqualTo(ExitCode.USAGE);
             assertThat(run("cluster", "resume-gc", "--dry-run", "-o", "json")
-                            .assertSucceeded(1)
+                            .assertSucceeded(2)
                             .text())
                     .contains("\"3-5,9\"");
             assertThat(reports.collectionStopped(connection.loop()).join()).isTrue();

@@ -230,6 +230,21 @@ public final class Reconciliation {
             }
             return loop.completed(null);
         }
+        // The janitor deletes a stream's node before its trash node, and bookies delete the ledgers even later.
+        return store.getLinearizable(layout.trash(new StreamId(id)), loop).thenCompose(trash -> {
+            if (trash == null) {
+                return createAndReconcile(context, newer, layout, id);
+            }
+            labels.forEach(
+                    label -> keep(label.ledger(), layout.root(), new StreamId(id).toString(), "the stream is deleted"));
+            return loop.completed(null);
+        });
+    }
+
+    private Promise<Void> createAndReconcile(
+            ReconciliationContext context, NewerStreams newer, NamespaceLayout layout, long id) {
+        List<Label> labels = Objects.requireNonNull(byStream.get(id));
+        SegmentOrigin origin = NewerStreams.origin(labels);
         return new StreamNodes(store, layout)
                 .readLinearizable(new StreamId(id), loop)
                 .thenCompose(existing -> existing != null

@@ -121,7 +121,9 @@ final class StreamReconciliation {
             }
             return ledger.fence().thenCompose(done -> ledger.examine()).thenCompose(fenced -> {
                 String doubt = probe.doubt();
-                if ((doubt != null && !context.options().acceptDataLoss()) || !fenced.isPresent()) {
+                // Closing replaces the ensembles, which may name missing bookies that have entries.
+                if (!fenced.isPresent()
+                        || (!context.options().acceptDataLoss() && (doubt != null || !fenced.isIntact()))) {
                     report(
                             id,
                             LedgerOutcome.KEPT,
@@ -135,6 +137,17 @@ final class StreamReconciliation {
                         LedgerOutcome.RESTORED,
                         fenced.endOffset() - fenced.startOffset(),
                         "segment %d, whose ensemble was outdated".formatted(fenced.seq()));
+                if (fenced.defect() != null) {
+                    report(null, LedgerOutcome.LOST, 0, fenced.defect());
+                }
+                if (probe.unreliableBookies() >= ledger.ackQuorum()) {
+                    report(
+                            null,
+                            LedgerOutcome.LOST,
+                            0,
+                            "any records from offset %d on may have been only on bookies that are missing or have lost data"
+                                    .formatted(fenced.endOffset()));
+                }
                 return ledger.close(fenced.lastEnd());
             });
         });

@@ -89,7 +89,7 @@ final class RestoreReportCommand extends ConnectedCommand {
                                     Map.of(), List.of(), List.of(), Duration.ZERO, false, false, acceptDataLoss))
                     .outcomes()
                     .stream()
-                    .filter(row -> !row.namespace().isEmpty())
+                    .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())
                     .forEach(row -> System.err.printf(
                             "stream %s%s: %s: %s%n",
                             row.stream(),
