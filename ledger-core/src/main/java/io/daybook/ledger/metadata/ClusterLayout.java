@@ -77,11 +77,10 @@ public record ClusterLayout(
                         "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
                                 .formatted(uri, tree.uriName(), tree.uriName()));
             }
-            // A later session may be with a ZooKeeper that has lost its data. A root in it would prevent a restore.
-            MetaStore same = store.inSession(session.get());
-            return new ConditionalWrites(same)
+            return new ConditionalWrites(inSameSession(store, session.get(), uri))
                     .ensure(root + "/available/readonly", loop)
-                    .thenCompose(done -> same.get(root + "/INSTANCEID", loop))
+                    .thenCompose(
+                            done -> inSameSession(store, session.get(), uri).get(root + "/INSTANCEID", loop))
                     .thenCompose(node -> {
                         String instance = node == null ? null : instanceId(root, node.data());
                         return new ExtensionRoot(store, root, loop)
@@ -89,6 +88,15 @@ public record ClusterLayout(
                                 .thenApply(extensionRoot -> new ClusterLayout(root, tree, instance, extensionRoot));
                     });
         });
+    }
+
+    /** A later session may be with a ZooKeeper that has lost its data. A root in it would prevent a restore. */
+    private static MetaStore inSameSession(MetaStore store, long session, MetadataUri uri) {
+        if (store.sessionId() != session) {
+            throw new MetaException(
+                    Kind.UNAVAILABLE, "the session ended while the cluster at %s was opened; try again".formatted(uri));
+        }
+        return store.inSession(session);
     }
 
     /** Reads the layout of a cluster whose nodes a restore has loaded, except for its instance id. */
