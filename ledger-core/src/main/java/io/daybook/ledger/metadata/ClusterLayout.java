@@ -68,8 +68,28 @@ public record ClusterLayout(
      * names a different ledger layout than the cluster has.
      */
     public static Promise<ClusterLayout> open(MetaStore store, MetadataUri uri, Loop loop) {
-        String root = uri.root();
         AtomicLong session = new AtomicLong();
+        Promise<ClusterLayout> attempt = openInOneSession(store, uri, session, loop);
+        return MetaFailures.recover(
+                attempt,
+                Kind.UNAVAILABLE,
+                () -> session.get() == 0 || session.get() == store.sessionId() ? attempt : reopen(store, uri, loop));
+    }
+
+    /** The cluster did exist, so the caller must not take its absence as a reason to initialize it. */
+    private static Promise<ClusterLayout> reopen(MetaStore store, MetadataUri uri, Loop loop) {
+        return MetaFailures.recover(
+                open(store, uri, loop),
+                Kind.NO_NODE,
+                () -> loop.failed(new MetaException(
+                        Kind.UNAVAILABLE,
+                        "the metadata of the cluster at %s has disappeared; restore it with 'daybook cluster restore'"
+                                .formatted(uri))));
+    }
+
+    private static Promise<ClusterLayout> openInOneSession(
+            MetaStore store, MetadataUri uri, AtomicLong session, Loop loop) {
+        String root = uri.root();
         return Async.on(loop, () -> readTree(store, uri, session, loop)).thenCompose(tree -> {
             if (uri.tree() != null && uri.tree() != tree) {
                 throw new MetaException(

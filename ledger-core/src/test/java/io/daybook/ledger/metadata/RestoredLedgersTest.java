@@ -115,9 +115,32 @@ final class RestoredLedgersTest {
         };
 
         assertThatThrownBy(() -> world.await(ClusterLayout.open(store, MetadataUri.parse("zk://zk/ledgers"), loop)))
-                .isInstanceOf(MetaException.class);
-
+                .isInstanceOfSatisfying(
+                        MetaException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(MetaException.Kind.UNAVAILABLE));
         assertThat(world.metadata().node("/ledgers")).isNull();
+    }
+
+    @Test
+    void opensAClusterAgainIfTheSessionExpiresMeanwhile() {
+        init("hierarchical");
+        long first = node.metaStore().sessionId();
+        MetaStore store = new ForwardingMetaStore(node.metaStore()) {
+            @Override
+            public Promise<MetaStore.@Nullable Node> get(String path, Loop caller) {
+                return super.get(path, caller).thenCompose(found -> {
+                    if (sessionId() == first) {
+                        world.metadata().expireSession("client");
+                    }
+                    return Async.delay(caller, Duration.ofMinutes(1))
+                            .<MetaStore.@Nullable Node>thenApply(reconnected -> found);
+                });
+            }
+        };
+
+        assertThat(world.await(ClusterLayout.open(store, MetadataUri.parse("zk://zk/ledgers"), loop)))
+                .isEqualTo(cluster);
+        assertThat(store.sessionId()).isNotEqualTo(first);
     }
 
     @Test

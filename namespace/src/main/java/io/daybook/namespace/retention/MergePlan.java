@@ -71,10 +71,20 @@ final class MergePlan {
         return run.size() >= SEGMENTS_MIN ? List.copyOf(run) : List.of();
     }
 
-    /** Only a segment's own ledger can show that an earlier release wrote it with a slow clock; see {@link SegmentTimes}. */
+    /**
+     * Only a segment's own times can show that its writer had a slow clock, and keep its records from being deleted early; see
+     * {@link SegmentTimes}.
+     */
     private static boolean hasTrueTimes(SegmentInfo segment) {
+        long tolerance = CheckedClock.TOLERANCE.toMillis();
         return segment.appendedByMillis() != 0
-                && segment.appendedByMillis() <= segment.closedMillis() + CheckedClock.TOLERANCE.toMillis();
+                && segment.appendedByMillis() <= segment.closedMillis() + tolerance
+                && (!hasOwnRecords(segment) || segment.createdMillis() <= segment.maxTimestamp() + tolerance);
+    }
+
+    /** Returns whether a segment has records, and the creation time of the writer that appended them. */
+    static boolean hasOwnRecords(SegmentInfo segment) {
+        return segment.endOffset() > segment.startOffset() && !segment.lineage().isMerged();
     }
 
     /** A merged segment has the creation time of its last part. */

@@ -206,6 +206,14 @@ final class RewriteWorker implements AutoCloseable {
                 || !StreamMaintenance.canRewrite(stream, run.size())) {
             return loop.completed(null);
         }
+        return new SegmentTimes(clock, loop).recoveredFromSlowClock(stream, run).thenCompose(slow -> {
+            // A truncation by time would trust their timestamps after a merge.
+            slow.forEach(this::postpone);
+            return slow.isEmpty() ? mergeAndContinue(handle, stream, run) : mergeRuns(handle, stream);
+        });
+    }
+
+    private Promise<Void> mergeAndContinue(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {
         return features.ownerHas(StreamFeature.MERGE, stream)
                 .thenCompose(supported -> supported
                         ? restore.unlessRestoring(stream, () -> merge(handle, stream, run), loop)
@@ -238,9 +246,13 @@ final class RewriteWorker implements AutoCloseable {
                     return after;
                 })
                 .recoverWith(Exception.class, failure -> {
-                    run.forEach(segment -> postponed.put(segment.ledger(), Deadline.after(clock, POSTPONEMENT)));
+                    run.forEach(this::postpone);
                     return cancelOwnAttempt(stream.id()).thenCompose(cancelled -> loop.failed(failure));
                 });
+    }
+
+    private void postpone(SegmentInfo segment) {
+        postponed.put(segment.ledger(), Deadline.after(clock, POSTPONEMENT));
     }
 
     private boolean isPostponed(SegmentInfo segment) {

@@ -9,6 +9,7 @@ import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -109,6 +110,31 @@ final class SegmentTimes {
                                     }
                                 }))
                 .thenApply(done -> limit.get());
+    }
+
+    /**
+     * Returns the recovered segments whose writer had a slow clock. Their close time comes from another clock, so only the age of
+     * their own ledger shows it.
+     */
+    Promise<List<SegmentInfo>> recoveredFromSlowClock(StreamMetadata stream, List<SegmentInfo> segments) {
+        List<SegmentInfo> slow = new ArrayList<>();
+        // A restore creates the nodes of all ledgers again.
+        List<SegmentInfo> recovered = RestoreMutations.backupEnd(stream).isPresent()
+                ? List.of()
+                : segments.stream()
+                        .filter(SegmentInfo::closedByRecovery)
+                        .filter(MergePlan::hasOwnRecords)
+                        .toList();
+        return Async.forEach(
+                        loop,
+                        recovered,
+                        PARALLELISM,
+                        segment -> ledgerCreatedMillis(segment).thenAccept(created -> {
+                            if (created != null && isAfter(created, segment.maxTimestamp())) {
+                                slow.add(segment);
+                            }
+                        }))
+                .thenApply(done -> slow);
     }
 
     /** The ledger of a replacement is newer than its records, so its time says nothing about them. */

@@ -70,12 +70,14 @@ final class BackupRestore {
 
     /** Checks that the command fails, and releases no stream that has had records. */
     void checkFails(List<BookieId> drained) {
+        // A stream without any ledger is released at once, and can get its first records while the command runs.
+        List<TrackedStream> written = catalog.streams().values().stream()
+                .filter(stream -> stream.acknowledgedTail() > 0)
+                .toList();
         reconcile(drained, false);
-        for (TrackedStream stream : catalog.streams().values()) {
+        for (TrackedStream stream : written) {
             StreamRecord stored = cluster.stored(stream);
-            if (stored != null
-                    && stream.acknowledgedTail() > 0
-                    && stored.getConfig().getWriters() != AllowedWriters.NONE_UNTIL_RECONCILED) {
+            if (stored != null && stored.getConfig().getWriters() != AllowedWriters.NONE_UNTIL_RECONCILED) {
                 throw Invariant.LOSS_REPORTED.violation(
                         "%s was released although an ack quorum of bookies lacks data".formatted(stream));
             }

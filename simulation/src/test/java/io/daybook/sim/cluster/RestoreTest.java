@@ -23,6 +23,7 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
@@ -481,6 +482,32 @@ class RestoreTest {
         assertThat(offsetOfNewCursor("lost")).isEqualTo(5);
         resumeCollection();
         assertThat(offsetOfNewCursor("new")).isEqualTo(10);
+    }
+
+    @Test
+    void continuesAReaderThatStaysOpen() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        byte[] file = tool.backUp();
+        writeSegment(5, 10);
+        append(world.await(namespace.openWriter("s")), 10, 15);
+        StreamReader reader = world.await(world.await(cluster.connect(cluster.newNode("reader")))
+                .namespace()
+                .openReader("s"));
+        for (int offset = 0; offset < 15; offset++) {
+            world.await(reader.next(1, 1, UNTIL_DELETED));
+        }
+        CompletableFuture<Records> next = reader.next(1, 1, Duration.ofHours(1));
+
+        application.kill();
+        cluster.loseMetadata();
+        tool.load(file);
+        world.runFor(UNTIL_DELETED);
+        assertThat(next).isNotDone();
+        reconcile();
+        writeSegment(15, 16);
+
+        assertThat(world.await(next)).extracting(ReadRecord::text).containsExactly(text(15));
     }
 
     @Test

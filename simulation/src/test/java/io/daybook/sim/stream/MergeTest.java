@@ -20,6 +20,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.time.Duration;
@@ -27,6 +28,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rewrite worker merges small segments, and nothing that uses the stream notices. */
 class MergeTest {
@@ -130,6 +133,32 @@ class MergeTest {
                 .isEqualTo(9);
         world.await(stream.truncate(StartPosition.time(times.get(20))));
         assertThat(world.await(namespace.describe("s")).head()).isEqualTo(20);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsTheRecordsOfASlowClockFromATruncationByTime(boolean recovered) {
+        enableMerging();
+        LogStream stream = world.await(namespace.create("s"));
+        world.sim.node("slow").clock().step(Duration.ofDays(-3));
+        StreamWriter slow = world.await(world.process("slow").openWriter("s"));
+        world.await(slow.append(LogRecord.of("new")));
+        if (!recovered) {
+            world.await(slow.close());
+        }
+        world.sim.node("slow").kill();
+        world.await(world.await(namespace.openWriter("s", WriterOptions.takingOver()))
+                .close());
+        Instant dayBefore = Instant.ofEpochMilli(append(0).timestamp()).minus(Duration.ofDays(1));
+        for (int i = 1; i < SEGMENTS; i++) {
+            append(i);
+        }
+        world.janitor();
+        world.sim.runFor(UNTIL_MERGED);
+
+        assertThat(segments()).isLessThan(3);
+        assertThat(world.await(stream.truncate(StartPosition.time(dayBefore))).head())
+                .isZero();
     }
 
     @Test

@@ -1,7 +1,9 @@
 package io.daybook.stream.reader;
 
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +21,8 @@ final class ReadHistory {
         CONTINUED,
         /** Segments are missing, but only after the reader's position. */
         LOST_AHEAD,
+        /** Records before the reader's position are missing, but a restore may still bring them back. */
+        UNDECIDED,
         /** Records before the reader's position are missing. */
         LOST_BEHIND
     }
@@ -39,9 +43,23 @@ final class ReadHistory {
 
     /** Compares {@code newer} with the previous version and remembers it. It must have been read after that version. */
     Change update(StreamMetadata newer, long position) {
-        StreamMetadata before = known;
+        Change change = compare(known, newer, position);
+        if (change == Change.LOST_BEHIND && RestoreMutations.isHeld(newer)) {
+            return Change.UNDECIDED;
+        }
         known = newer;
-        if (lacksFetchedRecords(newer)) {
+        SegmentInfo current = lastFetched == null ? null : newer.segment(lastFetched.seq());
+        if (current != null) {
+            lastFetched = current;
+        }
+        return change;
+    }
+
+    private Change compare(StreamMetadata before, StreamMetadata newer, long position) {
+        OptionalLong shortened = RestoreMutations.shortenedEnd(newer);
+        if (lacksFetchedRecords(newer)
+                || (shortened.orElse(position) < position
+                        && !shortened.equals(RestoreMutations.shortenedEnd(before)))) {
             return Change.LOST_BEHIND;
         }
         for (SegmentInfo segment : before.segments()) {
@@ -75,8 +93,13 @@ final class ReadHistory {
      */
     private static boolean isLost(SegmentInfo segment, StreamMetadata newer) {
         SegmentInfo now = newer.segment(segment.seq());
-        return now == null
-                ? segment.seq() >= newer.nextSeq()
-                : now.epoch() != segment.epoch() || now.createdMillis() != segment.createdMillis();
+        if (now == null) {
+            return segment.seq() >= newer.nextSeq();
+        }
+        // A restore cannot recover the exact creation time of a segment.
+        boolean restored = now.ended()
+                && now.ledger().equals(segment.ledger())
+                && RestoreMutations.backupEnd(newer).isPresent();
+        return now.epoch() != segment.epoch() || (now.createdMillis() != segment.createdMillis() && !restored);
     }
 }

@@ -76,6 +76,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     // Reported to the caller after all earlier records have been delivered.
     private @Nullable StreamException failure;
     private @Nullable PendingRead pendingRead;
+    // Whether the metadata is that of a backup which ends before the reader's position, and is not reconciled yet.
+    private boolean awaitsRestore;
     private boolean closed;
     // Written on the loop, and read from any thread.
     private volatile Delivery delivery;
@@ -322,7 +324,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
      * next offset. Any other segment is abandoned immediately, because its ledger may never be written or closed again.
      */
     private void advance() {
-        if (closed || failure != null) {
+        if (closed || failure != null || awaitsRestore) {
             return;
         }
         StreamMetadata metadata = follower.metadata();
@@ -330,6 +332,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         long position = readAhead.position();
         SegmentInfo segment = metadata.head() > position ? null : locator.locate(metadata, position);
         if (segment != null && isCurrent(segment)) {
+            currentSegment = segment;
             SegmentCursor cursor = readAhead.cursor();
             if (cursor != null) {
                 cursor.update(segment);
@@ -539,8 +542,18 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             return;
         }
         head = newer.head();
-        switch (history.update(newer, readAhead.position())) {
+        ReadHistory.Change change = history.update(newer, readAhead.position());
+        awaitsRestore = change == ReadHistory.Change.UNDECIDED;
+        switch (change) {
             case CONTINUED -> advance();
+            case UNDECIDED -> {
+                abandonSegment();
+                prefetcher.close();
+                locator.reset();
+                // Waiting for the restore is not a stall.
+                progressNanos = loop.clock().nanos();
+                follower.reloadLater(config.refreshInterval(), () -> awaitsRestore);
+            }
             case LOST_AHEAD -> {
                 abandonSegment();
                 prefetcher.close();

@@ -604,7 +604,9 @@ final class SegmentChain implements OwnerLease.Listener {
             if (hasEnded()) {
                 return;
             }
-            if (lastEntry != null) {
+            if (lastEntry != null && lastEntry < failed.lastEntry()) {
+                giveUp("its segment has lost entries", SegmentLedgers.shortened(failed, lastEntry));
+            } else if (lastEntry != null) {
                 onRecovered(failed, lastEntry);
             } else if (failure instanceof LedgerException.NoSuchLedger) {
                 onDeleted(failed, () -> onRecovered(failed, failed.lastEntry()));

@@ -19,6 +19,7 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -251,6 +252,10 @@ public final class SegmentLedgers {
                 loop.schedule(CLOSE_RETRY_NANOS, () -> closeByRecovery(segment, closed));
                 return;
             }
+            if (last < segment.lastEntry()) {
+                closed.completeExceptionally(shortened(segment, last));
+                return;
+            }
             checkEnd(segment, last);
             segment.resolve(last);
             closed.complete(null);
@@ -289,6 +294,13 @@ public final class SegmentLedgers {
         return failure instanceof LedgerException.Fenced
                 || failure instanceof LedgerException.SealedByOther
                 || failure instanceof LedgerException.NoSuchLedger;
+    }
+
+    /** A recovery with the outdated ensembles of restored metadata can miss acknowledged entries. */
+    static StreamException.DataLost shortened(SegmentWriter segment, long lastEntry) {
+        return new StreamException.DataLost(
+                "ledger %s was recovered up to entry %d although entry %d was acknowledged, as after a metadata restore"
+                        .formatted(segment.ledger().ledger(), lastEntry, segment.lastEntry()));
     }
 
     private static void checkEnd(SegmentWriter segment, long lastEntry) {
