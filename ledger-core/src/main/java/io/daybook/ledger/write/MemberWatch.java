@@ -132,7 +132,7 @@ final class MemberWatch {
             for (BookieId member : members()) {
                 if (lostData(member)) {
                     listener.onMemberLostData(member);
-                } else if (isReadOnly(member)) {
+                } else if (isReadOnly(member) && !hasFailed(member)) {
                     listener.onMemberReadOnly(member);
                 }
             }
@@ -160,8 +160,9 @@ final class MemberWatch {
         return membership.get().find(member) == null && !hasFailed(member);
     }
 
+    /** A failed member counts too, because it can get its slot back without another change of the registry. */
     private boolean isReadOnly(BookieId member) {
-        return membership.get().readOnly().containsKey(member) && !hasFailed(member);
+        return membership.get().readOnly().containsKey(member);
     }
 
     private boolean lostData(BookieId member) {

@@ -100,6 +100,7 @@ final class ClusterRun {
         faults.end();
         if (restored != null) {
             restartProxies();
+            operator.restart();
             checkForgottenLedgers(restored);
         }
         if (reconciled != null) {

@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.sim.SimNode;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.ledger.LedgerId;
@@ -49,8 +50,10 @@ final class Operator {
     private final SimRandom random;
 
     private final Catalog catalog;
-    private final SimCluster.Client client;
+    private final SimCluster cluster;
+    private final SimNode node;
     private final int recordBytes;
+    private SimCluster.Client client;
     private int fragmentations;
 
     Operator(SimCluster cluster, Catalog catalog) {
@@ -58,13 +61,18 @@ final class Operator {
         this.random = world.random("operator");
 
         this.catalog = catalog;
-        this.client = world.await(cluster.connect(cluster.newNode("operator")));
+        this.cluster = cluster;
+        this.node = cluster.newNode("operator");
+        this.client = world.await(cluster.connect(node));
         // Under bulk load, an entry holds several records, and must still fit into a journal file.
         this.recordBytes = (int) random.magnitude(cluster.recordBytesMin(), cluster.isBulk() ? 8_000 : 40_000);
     }
 
-    SimCluster.Client client() {
-        return client;
+    /** Restarts the client. Restored files can list it as the owner of a stream that it has since released. */
+    void restart() {
+        node.kill();
+        node.restart();
+        client = world.await(cluster.connect(node));
     }
 
     /** Creates a stream with a random retention, unless the name is taken. */

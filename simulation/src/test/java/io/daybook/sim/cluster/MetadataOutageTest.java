@@ -2,6 +2,8 @@ package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import java.util.Comparator;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
@@ -68,6 +70,32 @@ class MetadataOutageTest {
 
         assertThat(world.await(namespace.describe("s")).segments().get(0).state())
                 .isEqualTo("CLOSED");
+    }
+
+    @Test
+    void replacesAFailedBookieThatReturnsReadOnlyToAnIdleWriter() {
+        world.await(namespace.create("s"));
+        append(world.await(namespace.openWriter("s")));
+        List<BookieId> ensemble = cluster.ledgers().values().iterator().next().lastFragment().bookies();
+        BookieId leaving = ensemble.get(0);
+        SimNode operator = cluster.newNode("operator");
+        List<ClusterBookie> stopped = cluster.bookies().stream()
+                .filter(bookie -> bookie.id().equals(leaving) || !ensemble.contains(bookie.id()))
+                .toList();
+        stopped.forEach(bookie -> bookie.node().kill());
+        world.runFor(Duration.ofSeconds(28));
+        world.await(new OperatorCommandStore(operator.metaStore(), cluster.layout())
+                .update(leaving, commands -> commands.withReadOnly(true), operator.loop("tool")));
+
+        stopped.stream()
+                .sorted(Comparator.comparing(bookie -> bookie.id().equals(leaving)))
+                .forEach(bookie -> bookie.node().restart());
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(cluster.ledgers().values())
+                .filteredOn(ledger -> !ledger.closed())
+                .isNotEmpty()
+                .allSatisfy(ledger -> assertThat(ledger.lastFragment().bookies()).doesNotContain(leaving));
     }
 
     private void append(StreamWriter writer) {
