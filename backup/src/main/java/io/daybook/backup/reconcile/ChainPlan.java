@@ -154,7 +154,9 @@ record ChainPlan(
             }
             SegmentInfo listed = next.listed();
             boolean lost = listed != null && listed.state() == State.LOST;
-            if (!lost && !next.isIntact() && next.endOffset() > head) {
+            // Such a segment is left out, and a gap before it has been explained already.
+            boolean dispensable = !links.isEmpty() && hasEndedEmpty(next);
+            if (!lost && !dispensable && !next.isIntact() && next.endOffset() > head) {
                 String defect = Objects.requireNonNullElse(
                         next.defect(),
                         "no bookie has segment %d, with the offsets %d to %d"
@@ -172,6 +174,15 @@ record ChainPlan(
                     : next.startOffset();
             links.add(new Link(next.seq(), next, last, start, next.endOffset()));
             end = next.endOffset();
+        }
+
+        /** One bookie can miss both an entry and the deletion of a segment without records. */
+        private static boolean hasEndedEmpty(FoundSegment segment) {
+            return segment.isPresent()
+                    && !segment.isFinal()
+                    && !segment.isReplacement()
+                    && segment.startOffset() == segment.endOffset()
+                    && (segment.lastEnd().marker() == Marker.RELEASE || segment.lastEnd().marker() == Marker.ROLL);
         }
 
         /** A fenced ledger is deleted much later than others, and a depleted one is being deleted. */
