@@ -248,6 +248,14 @@ final class LedgerRebuild {
         return metadata != null && !metadata.closed() && misplaces(metadata, Long.MAX_VALUE);
     }
 
+    /** Returns the end of a ledger that a recovery has closed with outdated ensembles, and otherwise null. */
+    @Nullable End misplacedEnd() {
+        LedgerMetadata metadata = stored;
+        return metadata != null && metadata.closed() && misplaces(metadata, metadata.lastEntry())
+                ? new End(metadata.lastEntry(), metadata.length(), TailState.initial(0), Marker.NONE)
+                : null;
+    }
+
     private boolean misplaces(LedgerMetadata metadata, long last) {
         return holders.all().stream()
                 .anyMatch(entry -> entry <= last

@@ -114,6 +114,11 @@ final class StreamReconciliation {
     private Promise<Void> closeIfOutdated(LedgerId id) {
         LedgerRebuild ledger = ledger(id);
         return ledger.examine().thenCompose(before -> {
+            // The end stays, because a writer may have stored the later entries again in the next segment.
+            End closed = ledger.misplacedEnd();
+            if (closed != null && !context.options().dryRun()) {
+                return ledger.close(closed);
+            }
             if (!before.isPresent()
                     || !ledger.hasOutdatedEnsemble()
                     || context.options().dryRun()) {

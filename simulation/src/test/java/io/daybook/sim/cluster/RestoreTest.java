@@ -2,6 +2,8 @@ package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
@@ -230,6 +232,32 @@ class RestoreTest {
 
         loss.run();
         world.network().healAll();
+        reconcile();
+
+        writeSegment(10, 11);
+        checkRecords(0, 11);
+    }
+
+    @Test
+    void correctsTheEnsemblesOfAnOpenSegmentWhoseLedgerWasRecoveredTooEarly() {
+        world.await(namespace.create("s", PLAIN.withReplication(new Replication(2, 2, 2))));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        Runnable loss = backUp(Source.FILES);
+        LedgerId id = new LedgerId(describe().segments().get(0).ledger());
+        LedgerMetadata outdated = Objects.requireNonNull(cluster.ledgers().get(id.value()));
+        outdated.lastFragment().bookies().forEach(bookie -> world.network().cutBoth("application", bookie.value()));
+        append(writer, 5, 10);
+        SimCluster.Client recovering = world.await(cluster.connect(cluster.newNode("recovering")));
+        LedgerMetadata closed = world.await(recovering.ledgers().openAndRecover(id, OpenOptions.DEFAULT)).metadata();
+
+        loss.run();
+        world.network().healAll();
+        world.await(recovering.store().cas(
+                cluster.layout().root() + cluster.layout().tree().path(id),
+                LedgerMetadataFormat.encode(closed.withFragments(outdated.fragments())),
+                MetaStore.ANY_VERSION,
+                recovering.loop()));
         reconcile();
 
         writeSegment(10, 11);
