@@ -68,6 +68,7 @@ final class FragmentRepair {
      * @param replacements the bookies that take over slots after the copy; empty for a refill, which copies missing
      *     entries to the fragment's current bookies
      * @param completes whether the fragment has all its copies afterwards
+     * @param optional whether the job only moves existing copies, and is abandoned at the first sign of a problem
      */
     private record Job(
             Fragment fragment,
@@ -75,7 +76,8 @@ final class FragmentRepair {
             SortedMap<Integer, Destination> destinations,
             SortedMap<Integer, BookieId> replacements,
             UnreadableEntries unreadable,
-            boolean completes) {}
+            boolean completes,
+            boolean optional) {}
 
     FragmentRepair(LedgerRepair.Context context, RepairLocks.Lock lock, RepairPlan.Request request) {
         this.context = context;
@@ -108,6 +110,24 @@ final class FragmentRepair {
         return execute(current, move(step.fragment(), step.lastEntry(), replacement, unreadable, false));
     }
 
+    /**
+     * Moves one slot of a healthy fragment to another bookie. The fragment stays unchanged if an entry cannot be
+     * copied, if {@code to} stops being writable, or if one of the fragment's bookies goes down.
+     */
+    Promise<@Nullable Versioned<LedgerMetadata>> relocate(
+            Versioned<LedgerMetadata> current, EntrySpan span, int slot, BookieId to) {
+        return execute(
+                current,
+                new Job(
+                        span.fragment(),
+                        span.end() - 1,
+                        new TreeMap<>(Map.of(slot, new Destination(to, entry -> true, true))),
+                        new TreeMap<>(Map.of(slot, to)),
+                        UnreadableEntries.allOrNothing(current.value()),
+                        /* completes= */ false,
+                        /* optional= */ true));
+    }
+
     private static Job move(
             Fragment fragment,
             long lastEntry,
@@ -116,7 +136,7 @@ final class FragmentRepair {
             boolean completes) {
         SortedMap<Integer, Destination> destinations = new TreeMap<>();
         replacements.forEach((slot, bookie) -> destinations.put(slot, new Destination(bookie, entry -> true, true)));
-        return new Job(fragment, lastEntry, destinations, replacements, unreadable, completes);
+        return new Job(fragment, lastEntry, destinations, replacements, unreadable, completes, /* optional= */ false);
     }
 
     Promise<@Nullable Versioned<LedgerMetadata>> refill(Versioned<LedgerMetadata> current, RepairPlan.Refill step) {
@@ -147,7 +167,8 @@ final class FragmentRepair {
                                 destinations,
                                 new TreeMap<>(),
                                 UnreadableEntries.skipping(metadata),
-                                true)));
+                                true,
+                                /* optional= */ false)));
     }
 
     /**
@@ -183,7 +204,8 @@ final class FragmentRepair {
                                 destinations,
                                 new TreeMap<>(),
                                 UnreadableEntries.skipping(metadata),
-                                false)))
+                                false,
+                                /* optional= */ false)))
                 .thenCompose(result -> {
                     if (result.obstacle() != null) {
                         obstacles.put(fragment.firstEntry(), result.obstacle());
@@ -251,11 +273,14 @@ final class FragmentRepair {
                             LOG.error("ledger={} confirmed entries are lost on all bookies: {}", ledger, result.lost());
                             context.onLoss().run();
                         }
-                        if (latest != null && result.obstacle() == null) {
+                        String obstacle = result.obstacle() == null && job.optional()
+                                ? "no bookie has the entries " + result.lost()
+                                : result.obstacle();
+                        if (latest != null && obstacle == null) {
                             return commit(current, job, result, targets);
                         }
-                        if (latest != null && result.obstacle() != null) {
-                            onObstacle(job, lost, result.obstacle(), result.refusing());
+                        if (latest != null && obstacle != null) {
+                            onObstacle(job, lost, obstacle, result.refusing());
                         }
                         return loop.<@Nullable Versioned<LedgerMetadata>>completed(latest);
                     });
@@ -295,7 +320,9 @@ final class FragmentRepair {
                 job.unreadable(),
                 client,
                 context.throttle());
-        ClientLoop.Handle cancellation = new Cancellation(copy, lostBookies(job), bookies);
+        ClientLoop.Handle cancellation = job.optional()
+                ? new OptionalCancellation(copy, job, client)
+                : new Cancellation(copy, lostBookies(job), bookies);
         client.register(cancellation);
         return copy.start().thenApply(result -> {
             client.unregister(cancellation);
@@ -383,6 +410,31 @@ final class FragmentRepair {
         @Override
         public void onClientClosed() {
             copy.cancel("the bookie that runs the repair is stopping");
+        }
+    }
+
+    /**
+     * Cancels an optional copy when a destination becomes read-only, because it would still accept the copies although
+     * its disk may be full. Also cancels it when a source goes down, so that the lock does not delay a repair.
+     */
+    private record OptionalCancellation(FragmentCopy copy, Job job, ClientLoop client) implements ClientLoop.Handle {
+        @Override
+        public void onMembership() {
+            for (BookieId bookie : job.replacements().values()) {
+                if (!client.candidates().writable().contains(bookie)) {
+                    copy.cancel("bookie %s is not writable".formatted(bookie));
+                }
+            }
+            for (BookieId bookie : job.fragment().bookies()) {
+                if (!client.candidates().registered(bookie)) {
+                    copy.cancel("bookie %s is down".formatted(bookie));
+                }
+            }
+        }
+
+        @Override
+        public void onClientClosed() {
+            copy.cancel("the client is closing");
         }
     }
 
