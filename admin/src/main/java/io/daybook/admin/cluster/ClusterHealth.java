@@ -32,7 +32,7 @@ final class ClusterHealth {
     private static final int DEFAULT_ENSEMBLE_SIZE = 3;
 
     /** A disk with less free space than this leaves the operator little time to react. */
-    private static final int FREE_PERCENT_MIN = 10;
+    static final int FREE_PERCENT_MIN = 10;
 
     private static final String WHEN_FREED =
             "Deleted data frees its space after 5 min to 1 h by default. To free it now:";
@@ -60,6 +60,7 @@ final class ClusterHealth {
             metadata.risks().bookies().forEach(health::checkRisk);
             health.checkRepairs(metadata.repairs());
         }
+        health.checkZones(state.zones());
         health.findings.addAll(NodeHealth.of(state));
         return health.findings.stream()
                 .sorted(Comparator.comparing(Finding::severity))
@@ -203,7 +204,8 @@ final class ClusterHealth {
             findings.add(Finding.of(WARNING, "full-disk", sentence)
                     .withLocation(id, path)
                     .withAdvice(
-                            "Add a directory or a bookie, or shorten the retention of streams. " + WHEN_FREED,
+                            "Add a directory, add a bookie and run 'daybook cluster rebalance', or shorten the retention of streams. "
+                                    + WHEN_FREED,
                             FREE_SPACE));
         }
     }
@@ -272,6 +274,24 @@ final class ClusterHealth {
                             "Repair copies the entries back from other bookies. To see what the repair is waiting for:",
                             "daybook cluster audit"));
         }
+    }
+
+    private void checkZones(ZoneSurvey.Result zones) {
+        if (zones.avoidable() > 0) {
+            findings.add(Finding.of(WARNING, "zone-quorum", quorumInOneZone(zones, zones.avoidable()))
+                    .withAdvice(
+                            "Set client.placement.policy=zone-aware on proxies, janitors and clients. To move the copies of closed ledgers apart, set bookie.repair.spread=true on all bookies.",
+                            ""));
+        }
+        if (zones.unavoidable() > 0) {
+            findings.add(Finding.of(NOTE, "few-zones", quorumInOneZone(zones, zones.unavoidable()))
+                    .withAdvice("No placement avoids this. Add bookies in another zone, or raise the ack quorum.", ""));
+        }
+    }
+
+    private static String quorumInOneZone(ZoneSurvey.Result zones, int ledgers) {
+        return "The bookies are in %d zones, but an ack quorum lies in one zone for %d of the %d newest ledgers. The loss of that zone can lose acknowledged entries."
+                .formatted(zones.zones(), ledgers, zones.ledgers());
     }
 
     private void checkRepairs(RepairStatus repairs) {

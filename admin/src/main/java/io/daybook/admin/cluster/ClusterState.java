@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param proxyErrors why the admin port of a proxy does not respond, by the proxy's URL
  * @param zooKeeper the servers of the metadata URI
  * @param certificates the certificates of bookies and proxies whose expiry is known
+ * @param zones how the copies of the newest ledgers are spread over zones
  */
 record ClusterState(
         long timeMillis,
@@ -27,7 +28,8 @@ record ClusterState(
         @Nullable String namespaceError,
         Map<String, String> proxyErrors,
         List<ZooKeeperMember> zooKeeper,
-        List<CertificateExpiry> certificates) {
+        List<CertificateExpiry> certificates,
+        ZoneSurvey.Result zones) {
     /**
      * The earliest expiry among the certificates that one process uses.
      *
@@ -41,7 +43,17 @@ record ClusterState(
 
     /** Returns the snapshot of a cluster whose metadata store does not accept a session. */
     static ClusterState withoutMetadata(long timeMillis, List<ZooKeeperMember> zooKeeper) {
-        return new ClusterState(timeMillis, false, List.of(), null, List.of(), null, Map.of(), zooKeeper, List.of());
+        return new ClusterState(
+                timeMillis,
+                false,
+                List.of(),
+                null,
+                List.of(),
+                null,
+                Map.of(),
+                zooKeeper,
+                List.of(),
+                ZoneSurvey.Result.NONE);
     }
 
     boolean isDown(BookieId id) {

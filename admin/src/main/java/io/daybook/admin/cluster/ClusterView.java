@@ -57,6 +57,7 @@ final class ClusterView implements AutoCloseable {
     private final NodePoller<OptionalLong> certificates;
     private final BookieOutages outages;
     private final BookieRegistry registry;
+    private final ZoneSurvey zones;
     private final CachedValue<ClusterMetadata> metadata;
     private final CachedValue<List<NamespaceState>> namespaces;
     private final CachedValue<ClusterState> snapshot;
@@ -72,7 +73,7 @@ final class ClusterView implements AutoCloseable {
      * How long a snapshot waits. After a timeout it uses the previous results.
      *
      * @param metadata the timeout for reading the metadata
-     * @param nodes the timeout for the responses of the servers, and for counting the ledgers of bookies that are down
+     * @param nodes the timeout for the responses of the servers, and for the checks that read the metadata of ledgers
      */
     record Timeouts(Duration metadata, Duration nodes) {
         /** Short timeouts, because the console takes one snapshot after another. */
@@ -96,6 +97,7 @@ final class ClusterView implements AutoCloseable {
                 loop);
         this.outages = new BookieOutages(store, cluster, loop);
         this.registry = new BookieRegistry(store, cluster);
+        this.zones = new ZoneSurvey(store, cluster, loop);
         this.metadata =
                 new CachedValue<>(METADATA_TTL, loop, () -> ClusterMetadata.read(store, cluster, registry, loop));
         this.namespaces =
@@ -138,6 +140,7 @@ final class ClusterView implements AutoCloseable {
                     poller.poll(adminPorts(members)),
                     proxyHealth.poll(proxyPorts().values()),
                     certificates.poll(certificatePorts(members).values()),
+                    current ? zones.refresh(members) : loop.<Void>completed(null),
                     current ? outages.refresh(downBookies(members)) : loop.<Void>completed(null));
             Promise<Void> all = Async.forEach(loop, requests, requests.size(), request -> request);
             return Async.withTimeout(loop, timeouts.nodes(), "polling the servers", all)
@@ -170,7 +173,8 @@ final class ClusterView implements AutoCloseable {
                 zooKeeperServers.stream()
                         .map(server -> ZooKeeperMember.of(server, zooKeeper.last(server)))
                         .toList(),
-                expiries);
+                expiries,
+                zones.last());
     }
 
     /** Updates {@link #lastMetadata} and {@link #lastNamespaces}, and completes with whether that succeeded in time. */

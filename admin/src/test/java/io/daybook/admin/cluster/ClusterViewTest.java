@@ -34,6 +34,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -359,6 +360,68 @@ final class ClusterViewTest {
 
         assertThat(repair(state).allCopies()).isFalse();
         assertThat(ClusterHealth.of(state)).anyMatch(each -> each.sentence().equals("Bookie b1 has lost data."));
+    }
+
+    @Test
+    void warnsOfAnAckQuorumInOneZone() {
+        bookiesInZones("a", "a", "b", "c");
+        ledgerOn("b1", "b2", "b3");
+        ledgerOn("b1", "b3", "b4");
+
+        assertThat(zoneFindings()).singleElement().satisfies(finding -> {
+            assertThat(finding.severity()).isEqualTo(Finding.Severity.WARNING);
+            assertThat(finding.sentence()).contains("in 3 zones", "1 of the 2 newest ledgers");
+        });
+    }
+
+    @Test
+    void onlyNotesAnAckQuorumInOneZoneIfThereAreTooFewZones() {
+        bookiesInZones("a", "a", "b");
+        ledgerOn("b1", "b2", "b3");
+
+        assertThat(zoneFindings()).extracting(Finding::severity).containsExactly(Finding.Severity.NOTE);
+    }
+
+    @Test
+    void acceptsLedgersThatSpanTheZones() {
+        bookiesInZones("a", "a", "b", "c");
+        ledgerOn("b1", "b3", "b4");
+
+        assertThat(zoneFindings()).isEmpty();
+    }
+
+    @Test
+    void acceptsAClusterInOneZone() {
+        bookiesInZones("a", "a", "a");
+        ledgerOn("b1", "b2", "b3");
+
+        assertThat(zoneFindings()).isEmpty();
+    }
+
+    private List<Finding> zoneFindings() {
+        return ClusterHealth.of(state()).stream()
+                .filter(finding -> finding.kind().contains("zone"))
+                .toList();
+    }
+
+    /** Registers the bookies b1, b2, … in these zones. */
+    private void bookiesInZones(String... zones) {
+        for (int i = 0; i < zones.length; i++) {
+            String name = "b" + (i + 1);
+            BookieServiceInfo info = BookieServiceInfo.of(
+                    new HostPort(name, 3181), new TreeMap<>(Map.of(BookieServiceInfo.LABELS, "zone=" + zones[i])));
+            world.await(
+                    new BookieRegistry(server.metaStore(), cluster).register(new BookieId(name), info, false, loop));
+        }
+    }
+
+    private void ledgerOn(String... names) {
+        List<BookieId> ensemble = Arrays.stream(names).map(BookieId::new).toList();
+        world.await(new LedgerMetadataStore(server.metaStore(), cluster, server.entropy())
+                .create(
+                        LedgerMetadata.open(
+                                Replication.DEFAULT, DigestType.CRC32C, Password.EMPTY, ensemble, 0, 0, Map.of()),
+                        loop));
     }
 
     private static ClusterResponses.RepairDetails repair(ClusterState state) {
