@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
             JanitorCommand.class,
             StatusCommand.class,
             FreeSpaceCommand.class,
+            RebalanceCommand.class,
             AuditCommand.class,
             OperationsCommand.class,
             PasswordCommand.class,
