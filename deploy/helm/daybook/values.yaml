@@ -84,6 +84,9 @@ bookie:
     limits: {memory: 2Gi}
   # How long a terminating bookie waits until `bookie ok-to-stop` succeeds. It then stops in any case. 0 skips the check.
   stopWaitSeconds: 60
+  # Labels each bookie with the zone of its node, and spreads the copies of ledgers over the zones. The pods must get the
+  # label topology.kubernetes.io/zone from their nodes, which Kubernetes does by default since version 1.35.
+  zoneAware: false
   # More lines for the bookies' access rules, such as "subject/billing write read recover".
   accessRules: []
   # Additional settings of the section `bookie`.

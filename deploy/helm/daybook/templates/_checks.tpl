@@ -48,6 +48,9 @@
 {{- fail (printf "the chart sets proxy.kafka.%s for each pod; remove it from proxy.settings, and use the value proxy.kafka to turn the port on or off" .) }}
 {{- end }}
 {{- end }}
+{{- if and $values.bookie.zoneAware (regexMatch "(^|,) *zone *=" (toString (get ($values.bookie.settings | default dict) "labels"))) }}
+{{- fail "bookie.zoneAware sets the zone of each bookie; remove the zone from bookie.settings.labels" }}
+{{- end }}
 
 {{- /* During a rolling update to another size, the old and the new members could each form a quorum. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "daybook.name" (list . "zookeeper")) }}

@@ -134,6 +134,12 @@ env:
   {{- include "daybook.commandVariables" (first .) | nindent 2 }}
 {{- end }}
 
+{{/* The variable ZONE, for a container's `env`. It is empty if the pod has no zone label. It takes no argument. */}}
+{{- define "daybook.zoneVariable" -}}
+- name: ZONE
+  valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+{{- end }}
+
 {{/* A shell command that waits until ZooKeeper has a quorum and holds a cluster. It takes no argument. */}}
 {{- define "daybook.awaitCluster" -}}
 until daybook bookie list >/dev/null; do sleep 5; done

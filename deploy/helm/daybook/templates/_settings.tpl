@@ -31,6 +31,9 @@ tls:
 {{- end }}
 
 {{- define "daybook.defaults.client" -}}
+{{- if .Values.bookie.zoneAware }}
+placement: {policy: zone-aware}
+{{- end }}
 {{- if not .Values.unsafePlaintext }}
 tls:
   mode: required
@@ -66,6 +69,9 @@ servers:
 {{- define "daybook.defaults.bookie" -}}
 journal: {directory: /var/lib/daybook/{{ if .Values.bookie.journal }}journal{{ else }}data{{ end }}/journal }
 storage: {directories: [/var/lib/daybook/data/data]}
+{{- if .Values.bookie.zoneAware }}
+repair: {spread: true}
+{{- end }}
 {{ include "daybook.defaults.server" . }}
 {{- if not .Values.unsafePlaintext }}
   mode: required

@@ -30,6 +30,15 @@ spec:
       # The period includes the preStop hook. A graceful shutdown waits up to a minute for requests in flight.
       terminationGracePeriodSeconds: {{ add 90 .Values.bookie.stopWaitSeconds }}
       {{- include "daybook.affinity" $bookie | nindent 6 }}
+      {{- if .Values.bookie.zoneAware }}
+      # This is only a preference, because a bookie must be able to start in the zone that has its volumes.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "daybook.selector" $bookie | nindent 14 }}
+      {{- end }}
       {{- include "daybook.pod" $bookie | nindent 6 }}
       initContainers:
         - name: cluster
@@ -37,6 +46,12 @@ spec:
             - sh
             - -c
             - |
+              {{- if .Values.bookie.zoneAware }}
+              if [ -z "$ZONE" ]; then
+                echo "bookie.zoneAware needs the label topology.kubernetes.io/zone on this pod (docs/kubernetes.md)" >&2
+                exit 1
+              fi
+              {{- end }}
               {{- if .Values.initialize }}
               # If a bookie has data and ZooKeeper has no cluster, the metadata was lost and must be restored. A bookie
               # that is added later has no data either, so only the first one may create the cluster.
@@ -49,6 +64,9 @@ spec:
               echo "waiting for the cluster's metadata; if ZooKeeper has lost it, restore a backup (docs/kubernetes.md)"
               {{ include "daybook.awaitCluster" . }}
           {{- include "daybook.commandEnv" $bookie | nindent 10 }}
+            {{- if .Values.bookie.zoneAware }}
+            {{- include "daybook.zoneVariable" . | nindent 12 }}
+            {{- end }}
           {{- include "daybook.container" $bookie | nindent 10 }}
             {{- if .Values.bookie.journal }}
             - {name: journal, mountPath: /var/lib/daybook/journal, readOnly: true}
@@ -61,6 +79,12 @@ spec:
           {{- include "daybook.commandEnv" $bookie | nindent 10 }}
             - name: DAYBOOK_BOOKIE_ADVERTISED
               value: $(POD).{{ include "daybook.domain" $bookie }}
+            {{- if .Values.bookie.zoneAware }}
+            {{- include "daybook.zoneVariable" . | nindent 12 }}
+            # The variable overrides the setting in the file, so it repeats the other labels.
+            - name: DAYBOOK_BOOKIE_LABELS
+              value: {{ list "zone=$(ZONE)" (get (.Values.bookie.settings | default dict) "labels") | compact | join "," | quote }}
+            {{- end }}
           ports:
             - {name: bookie, containerPort: 3181}
             - {name: admin, containerPort: 8080}

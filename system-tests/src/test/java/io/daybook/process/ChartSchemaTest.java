@@ -38,7 +38,7 @@ class ChartSchemaTest {
             "image=registry.example/daybook:1,imagePullSecrets[0].name=registry,backup.claim=backups,"
                     + "podMonitor.enabled=true,zookeeper.replicas=5,zookeeper.dataClass=fast,"
                     + "zookeeper.antiAffinity=required,bookie.journalClass=fast,bookie.nodeSelector.disk=ssd,"
-                    + "bookie.tolerations[0].operator=Exists,bookie.podAnnotations.team=logs,"
+                    + "bookie.tolerations[0].operator=Exists,bookie.podAnnotations.team=logs,bookie.zoneAware=true,"
                     + "proxy.env[0].name=DAYBOOK_LOG_LEVEL,proxy.env[0].value=INFO,janitor.namespaces={default,Other_1},"
                     + "extraSecrets={sasl.password},client.settings.window-entries=1000000";
 

@@ -28,6 +28,7 @@ class ChartValuesTest {
                 PLAINTEXT + ",proxy.settings.admin.port=9090 | need the default ports",
                 PLAINTEXT + ",proxy.settings.kafka.port=9093 | use the value proxy.kafka",
                 PLAINTEXT + ",bookie.settings.id=b1 | for each pod",
+                PLAINTEXT + ",bookie.zoneAware=true,bookie.settings.labels=zone=a | remove the zone",
                 PLAINTEXT + ",externalZooKeeper.tlsSecret=s | applies only if",
                 PLAINTEXT + ",zookeeper.replicas=2 | replicas",
                 PLAINTEXT + ",janitor.replicas=0 | replicas",
@@ -80,6 +81,35 @@ class ChartValuesTest {
         assertThat(chart.toString())
                 .contains("/var/lib/daybook/data/journal")
                 .doesNotContain("/var/lib/daybook/journal");
+    }
+
+    @Test
+    void spreadsCopiesOverZonesOnlyOnRequest() throws Exception {
+        assertThat(RenderedChart.of(CERT_MANAGER).toString()).doesNotContain("ZONE", "zone-aware", "topologySpread");
+
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "bookie.zoneAware=true,bookie.settings.labels=weight=2");
+
+        JsonNode pod = chart.named("try-bookie", "StatefulSet").at("/spec/template/spec");
+        // Kubernetes expands only the variables that are defined earlier in the list.
+        assertThat(pod.at("/containers/0/env").toString())
+                .containsSubsequence(
+                        "\"ZONE\"",
+                        "metadata.labels['topology.kubernetes.io/zone']",
+                        "\"DAYBOOK_BOOKIE_LABELS\",\"value\":\"zone=$(ZONE),weight=2\"");
+        assertThat(pod.at("/initContainers/0/env").toString()).contains("\"ZONE\"");
+        assertThat(pod.at("/topologySpreadConstraints/0/topologyKey").asText())
+                .isEqualTo("topology.kubernetes.io/zone");
+        JsonNode files = chart.named("try-settings", "ConfigMap").get("data");
+        assertThat(files.get("bookie.yaml").asText()).contains("spread: true");
+        assertThat(files.get("proxy.yaml").asText()).contains("policy: zone-aware");
+        assertThat(files.get("janitor.yaml").asText()).contains("policy: zone-aware");
+    }
+
+    @Test
+    void letsSettingsOverrideTheZoneDefaults() throws Exception {
+        RenderedChart chart = RenderedChart.of(PLAINTEXT, "bookie.zoneAware=true,bookie.settings.repair.spread=false");
+
+        assertThat(chart.named("try-settings", "ConfigMap").toString()).contains("spread: false");
     }
 
     @Test
