@@ -88,6 +88,15 @@ public final class Children implements AutoCloseable {
         }
     }
 
+    /** Stops one process gracefully and waits for it to exit. The other processes keep running. */
+    public void stop(Child child) {
+        child.requestStop();
+        child.awaitExitOrKill();
+        synchronized (this) {
+            running.remove(child);
+        }
+    }
+
     /** Closes the group like {@link #close}, but kills the processes, which skips their graceful shutdown. */
     public void kill() {
         synchronized (this) {

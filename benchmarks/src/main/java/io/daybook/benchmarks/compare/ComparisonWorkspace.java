@@ -41,7 +41,7 @@ public final class ComparisonWorkspace {
     }
 
     /** Registers an action that stops processes of the current step. */
-    void onAbort(Runnable action) {
+    public void onAbort(Runnable action) {
         abort.add(action);
     }
 

@@ -1,11 +1,11 @@
 package io.daybook.benchmarks.load;
 
 /** Rounds numbers for reports. */
-final class Figures {
+public final class Figures {
     private Figures() {}
 
     /** Rounds {@code value} to {@code digits} decimal places. */
-    static double round(double value, int digits) {
+    public static double round(double value, int digits) {
         double scale = Math.pow(10, digits);
         return Math.round(value * scale) / scale;
     }

@@ -15,12 +15,12 @@ public final class Latencies {
     private Latencies() {}
 
     /** Returns an empty histogram. */
-    static Histogram histogram() {
+    public static Histogram histogram() {
         return new Histogram(MAX_NANOS, DIGITS);
     }
 
     /** Clamps {@code nanos} to the range of the histograms. */
-    static long clamp(long nanos) {
+    public static long clamp(long nanos) {
         return Math.max(0, Math.min(MAX_NANOS, nanos));
     }
 

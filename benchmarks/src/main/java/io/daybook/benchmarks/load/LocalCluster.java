@@ -1,5 +1,7 @@
 package io.daybook.benchmarks.load;
 
+import java.util.stream.Stream;
+import io.daybook.base.seam.HostPort;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
@@ -100,6 +102,24 @@ public final class LocalCluster implements Servers {
         startBookies();
     }
 
+    /**
+     * Starts all servers like {@link #start}, and also opens ZooKeeper's admin port.
+     *
+     * @param zooKeeperOptions the JVM options of ZooKeeper
+     * @return the address of ZooKeeper's admin port
+     * @throws IOException if a server does not start
+     */
+    public HostPort startMonitored(MetadataInitializer init, List<String> zooKeeperOptions) throws IOException {
+        List<Object> args = new ArrayList<>(List.of("zookeeper", "--data", directory.resolve("zookeeper")));
+        args.addAll(List.of("--port", 0, "--set", "zookeeper.admin.port=0", "-o", "json"));
+        String ready = awaitReady(spawn(zooKeeperProcess, "zookeeper", zooKeeperOptions, args.toArray()));
+        String metadata = jsonField(ready, "metadata");
+        init.initialize(metadata);
+        uri = metadata;
+        startBookies();
+        return HostPort.parse(jsonField(ready, "admin"));
+    }
+
     /** Starts the bookies. After a restart they use their previous ports. */
     private void startBookies() throws IOException {
         starting = true;
@@ -152,6 +172,56 @@ public final class LocalCluster implements Servers {
         return new ProxyAddresses(field(ready, "http="), field(ready, "kafka="));
     }
 
+    /** A running proxy and the addresses of its ports. */
+    public record RunningProxy(Child process, HostPort http, HostPort kafka, HostPort admin) {}
+
+    /**
+     * Starts one of several proxies, with a Kafka port, and waits until it is ready.
+     *
+     * @param name the name of the process and of its log file
+     * @throws IOException if the proxy does not start
+     */
+    public RunningProxy addProxy(String name, List<String> jvmOptions) throws IOException {
+        return addProxy(name, jvmOptions, 0, 0);
+    }
+
+    /**
+     * Stops a proxy gracefully, and starts it again with the same HTTP and Kafka ports.
+     *
+     * @throws IOException if the proxy does not start
+     */
+    public RunningProxy restartProxy(RunningProxy proxy, List<String> jvmOptions) throws IOException {
+        proxyProcess.stop(proxy.process());
+        return addProxy(proxy.process().name(), jvmOptions, proxy.http().port(), proxy.kafka().port());
+    }
+
+    private RunningProxy addProxy(String name, List<String> jvmOptions, int port, int kafkaPort) throws IOException {
+        List<Object> args = new ArrayList<>(List.of("proxy", "start", "--metadata", uri, "--port", port));
+        args.addAll(List.of("--set", "proxy.kafka.port=" + kafkaPort, "-o", "json"));
+        Child process = spawn(proxyProcess, name, jvmOptions, args.toArray());
+        String ready = awaitReady(process);
+        return new RunningProxy(
+                process,
+                HostPort.parse(jsonField(ready, "http")),
+                HostPort.parse(jsonField(ready, "kafka")),
+                HostPort.parse(jsonField(ready, "admin")));
+    }
+
+    /** Returns the processes of all servers: ZooKeeper, the bookies and the proxies. */
+    public List<Child> processes() {
+        return Stream.of(zooKeeperProcess, bookieProcesses, proxyProcess)
+                .flatMap(group -> group.all().stream())
+                .toList();
+    }
+
+    /** Kills all servers and waits for them to exit. It is faster than {@link #close} if the data is not needed. */
+    public void kill() {
+        proxyProcess.kill();
+        bookieProcesses.kill();
+        zooKeeperProcess.kill();
+        closed.countDown();
+    }
+
     private Child spawn(Children group, String name, List<String> jvmOptions, Object... args) throws IOException {
         List<String> options = new ArrayList<>(jvmOptions);
         options.add("-XX:+ExitOnOutOfMemoryError");
@@ -168,7 +238,7 @@ public final class LocalCluster implements Servers {
     private static String awaitReady(Child server) throws IOException {
         String line = server.output().readLine();
 
-        if (line == null || !line.startsWith("ready ")) {
+        if (line == null || !(line.startsWith("ready ") || line.startsWith("{\"ready\":true"))) {
             throw new IOException("%s of the temporary cluster did not start%s: %s"
                     .formatted(
                             server.name(),
@@ -184,6 +254,10 @@ public final class LocalCluster implements Servers {
             throw new IOException("a server's ready line has no '%s': %s".formatted(key, readyLine));
         }
         return readyLine.substring(at + key.length()).split(" ", 2)[0];
+    }
+
+    private static String jsonField(String readyLine, String name) throws IOException {
+        return field(readyLine.replace('"', ' '), " %s : ".formatted(name));
     }
 
     /** Returns the metadata URI. */
