@@ -1,6 +1,5 @@
 package io.daybook.benchmarks.load;
 
-import java.util.stream.Stream;
 import io.daybook.base.seam.HostPort;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A temporary cluster of ZooKeeper and bookies on this machine, each in its own JVM with the class path of this
@@ -192,7 +192,11 @@ public final class LocalCluster implements Servers {
      */
     public RunningProxy restartProxy(RunningProxy proxy, List<String> jvmOptions) throws IOException {
         proxyProcess.stop(proxy.process());
-        return addProxy(proxy.process().name(), jvmOptions, proxy.http().port(), proxy.kafka().port());
+        return addProxy(
+                proxy.process().name(),
+                jvmOptions,
+                proxy.http().port(),
+                proxy.kafka().port());
     }
 
     private RunningProxy addProxy(String name, List<String> jvmOptions, int port, int kafkaPort) throws IOException {
