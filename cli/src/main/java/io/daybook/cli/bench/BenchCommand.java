@@ -31,6 +31,7 @@ import picocli.CommandLine.Option;
             BenchCommand.Recovery.class,
             BenchCommit.class,
             BenchCompare.class,
+            BenchScale.class,
             BenchChart.class,
             BenchMicro.class
         })

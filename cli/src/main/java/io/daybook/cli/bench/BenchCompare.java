@@ -136,13 +136,18 @@ final class BenchCompare implements Callable<Integer> {
                     ? compareTopics(given)
                     : compareAppends();
         } catch (ComparisonAborted aborted) {
-            String message = String.valueOf(aborted.getMessage());
-            throw switch (aborted.reason()) {
-                case TOO_LITTLE_SPACE -> new CommandFailure(ExitCode.USAGE, message, aborted);
-                case DISK_FULL -> new CommandFailure(ExitCode.FAILED, message, aborted);
-                case INTERRUPTED -> CommandFailure.quiet(ExitCode.INTERRUPTED, message);
-            };
+            throw failure(aborted);
         }
+    }
+
+    /** Returns the failure with which a command reports an aborted run. */
+    static CommandFailure failure(ComparisonAborted aborted) {
+        String message = String.valueOf(aborted.getMessage());
+        return switch (aborted.reason()) {
+            case TOO_LITTLE_SPACE -> new CommandFailure(ExitCode.USAGE, message, aborted);
+            case DISK_FULL -> new CommandFailure(ExitCode.FAILED, message, aborted);
+            case INTERRUPTED -> CommandFailure.quiet(ExitCode.INTERRUPTED, message);
+        };
     }
 
     private int compareAppends() throws IOException {
