@@ -169,6 +169,17 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
+     * Opens a ledger without waiting for the metadata store or the bookies.
+     *
+     * @param known the metadata that the ledger's writer in this process has
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<LedgerReader> openKnown(LedgerId ledger, LedgerMetadata known, OpenOptions options) {
+        return open(ledger, options);
+    }
+
+    /**
      * Counts the bookies that have joined the cluster and were not decommissioned, including those that are down.
      * Completes with an empty value if there are none, or if this client cannot count them.
      *

@@ -1,5 +1,6 @@
 package io.daybook.ledger;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import java.time.Duration;
@@ -167,6 +168,39 @@ public interface LedgerReader extends AutoCloseable {
     default String decisions() {
         return "";
     }
+
+    /**
+     * Asks the bookies, and not the metadata store, whether the ledger is still open. Also updates the LAC.
+     *
+     * @param firstWantedEntry the result needs no entry with a lower id
+     * @param quorumSuffices whether the caller knows that this reader has the writer's current ensemble
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Probe> probe(long firstWantedEntry, boolean quorumSuffices) {
+        return CompletableFuture.completedFuture(new Probe(false, null));
+    }
+
+    /**
+     * Opens another reader from what this one knows, or returns null if it cannot. The new reader relies on the watch of the
+     * ledger's metadata, and reads that only after a change or a failure. Must be called on the loop.
+     *
+     * @hidden
+     */
+    @Internal
+    default @Nullable LedgerReader duplicate() {
+        return null;
+    }
+
+    /**
+     * The result of {@link LedgerReader#probe}.
+     *
+     * @param open true if no fence of the ledger had completed before the call, and false if one may have
+     * @param newest the newest entry that a bookie has returned, which may be unconfirmed; the caller must close it
+     * @hidden
+     */
+    @Internal
+    record Probe(boolean open, @Nullable LedgerEntry newest) {}
 
     /** Closes this reader and fails its calls in flight. The ledger itself is not affected. */
     @Override

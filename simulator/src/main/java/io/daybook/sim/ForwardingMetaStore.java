@@ -3,6 +3,7 @@ package io.daybook.sim;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.TreeListener;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,16 @@ public class ForwardingMetaStore implements MetaStore {
     @Override
     public Watch watch(String path, Runnable changed, Loop loop) {
         return store.watch(path, changed, loop);
+    }
+
+    @Override
+    public Watch watchTree(String root, TreeListener listener, Loop loop) {
+        return store.watchTree(root, listener, loop);
+    }
+
+    @Override
+    public long eventEpoch(String path) {
+        return store.eventEpoch(path);
     }
 
     @Override

@@ -6,8 +6,11 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.TreeListener;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +30,9 @@ public final class SimMetaStore implements MetaStore {
     private final Runnable linkChanged = this::linkChanged;
     private final List<Watcher> watchers = new ArrayList<>();
     private final List<SessionWatch> sessionWatches = new ArrayList<>();
+    private final List<TreeWatch> trees = new ArrayList<>();
+    private long lastEpoch;
+    private long requests;
     private long session;
     // The number of the latest change that this client has seen in a response.
     private long lastSeenChange;
@@ -117,6 +123,27 @@ public final class SimMetaStore implements MetaStore {
     }
 
     @Override
+    public Watch watchTree(String root, TreeListener listener, Loop loop) {
+        TreeWatch tree = new TreeWatch(root + "/", listener, (SimLoop) IsolatedLoop.unwrap(loop));
+        if (!closed && process.alive() && service.supportsTreeWatches()) {
+            trees.add(tree);
+            service.watchTrees(this);
+            tree.resume();
+        }
+        return tree;
+    }
+
+    @Override
+    public long eventEpoch(String path) {
+        for (TreeWatch tree : trees) {
+            if (path.startsWith(tree.prefix)) {
+                return tree.epoch;
+            }
+        }
+        return NO_EVENTS;
+    }
+
+    @Override
     public long sessionId() {
         return session;
     }
@@ -143,10 +170,41 @@ public final class SimMetaStore implements MetaStore {
         }
     }
 
+    /** Returns the number of requests that this client has sent. */
+    public long requests() {
+        return requests;
+    }
+
+    /** Holds back the responses and the notifications of tree watches, as a stalled connection does. */
+    public void stall(Duration time) {
+        lastReply = Math.max(lastReply, world.now() + time.toNanos());
+    }
+
     // ---- for the simulator
 
     SimNode node() {
         return node;
+    }
+
+    /** Reports a change to the tree watches. */
+    void onChanged(String path) {
+        for (TreeWatch tree : trees) {
+            if (connected && tree.armed && path.startsWith(tree.prefix)) {
+                sendInOrder(lateness(), () -> tree.call(listener -> listener.onChanged(path)));
+            }
+        }
+    }
+
+    private long lateness() {
+        return world.injects(SimFault.META_LATE_WATCH, world.faults().metaLateWatch)
+                ? world.chaos().between(1_000_000_000L, 5_000_000_000L)
+                : 0;
+    }
+
+    /** Sends a notification that no later response overtakes. */
+    private void sendInOrder(long latenessNanos, Runnable delivery) {
+        lastReply = Math.max(lastReply + 1, world.now() + responseLink.delay() + latenessNanos);
+        world.after(lastReply - world.now(), false, delivery);
     }
 
     /** Handles the death of the process. The session stays open until it times out. */
@@ -161,6 +219,7 @@ public final class SimMetaStore implements MetaStore {
     /** Expires the session on the server side. */
     void expire() {
         if (!closed) {
+            trees.forEach(TreeWatch::interrupt);
             service.endSession(session);
             if (connected && !renewing) {
                 renewSoon();
@@ -177,6 +236,7 @@ public final class SimMetaStore implements MetaStore {
         if (closed) {
             request.fail(Kind.REFUSED, "the metadata client is closed");
         } else if (process.alive()) {
+            requests++;
             lastArrival = Math.max(lastArrival + 1, world.now() + requestLink.delay());
             world.add(request, lastArrival - world.now());
         }
@@ -296,6 +356,7 @@ public final class SimMetaStore implements MetaStore {
         connected = up;
         long epoch = ++connectionEpoch;
         if (!up) {
+            trees.forEach(TreeWatch::interrupt);
             long timeout = service.sessionTimeout().toNanos();
             world.after(timeout / 3, true, () -> suspend(epoch));
             world.after(timeout, true, () -> {
@@ -350,12 +411,15 @@ public final class SimMetaStore implements MetaStore {
         requestLink.unwatch(linkChanged);
         responseLink.unwatch(linkChanged);
         service.unwatchOutage(linkChanged);
+        service.unwatchTrees(this);
+        List.copyOf(trees).forEach(TreeWatch::close);
         for (Watcher watcher : List.copyOf(watchers)) {
             watcher.close();
         }
     }
 
     private void notifyAllWatchers() {
+        trees.forEach(TreeWatch::resume);
         List.copyOf(watchers).forEach(Watcher::changed);
     }
 
@@ -390,18 +454,25 @@ public final class SimMetaStore implements MetaStore {
                 return;
             }
             notificationPending = true;
-            SimFaults faults = world.faults();
-            long delay = responseLink.delay();
-            if (world.injects(SimFault.META_LATE_WATCH, faults.metaLateWatch)) {
-                delay += world.chaos().between(1_000_000_000L, 5_000_000_000L);
-            }
-            world.after(delay, false, () -> {
+            Runnable delivery = () -> {
                 notificationPending = false;
                 call();
-            });
+            };
+            if (eventEpoch(path) != NO_EVENTS) {
+                sendInOrder(lateness(), delivery);
+                return;
+            }
+            SimFaults faults = world.faults();
+            long delay = responseLink.delay() + lateness();
+            world.after(delay, false, delivery);
             if (world.injects(SimFault.META_DOUBLE_WATCH, faults.metaDoubleWatch)) {
                 world.after(delay + responseLink.delay(), false, this::call);
             }
+        }
+
+        void restart() {
+            notificationPending = false;
+            call();
         }
 
         private void call() {
@@ -420,6 +491,62 @@ public final class SimMetaStore implements MetaStore {
                 watchers.remove(this);
                 service.findOrAdd(path).unwatch(this);
             }
+        }
+    }
+
+    /** A watch on all paths with a prefix. It misses the changes while the client is disconnected. */
+    private final class TreeWatch implements Watch {
+        private final String prefix;
+        private final TreeListener listener;
+        private final SimLoop loop;
+        private long epoch = NO_EVENTS;
+        private int attempt;
+        private boolean armed;
+        private boolean stopped;
+
+        TreeWatch(String prefix, TreeListener listener, SimLoop loop) {
+            this.prefix = prefix;
+            this.listener = listener;
+            this.loop = loop;
+        }
+
+        void interrupt() {
+            attempt++;
+            armed = false;
+            epoch = Math.min(epoch, EVENTS_INTERRUPTED);
+        }
+
+        void resume() {
+            if (!connected || !service.isOpen(session)) {
+                return;
+            }
+            int started = ++attempt;
+            armed = true;
+            sendInOrder(0, () -> {
+                if (started == attempt) {
+                    epoch = ++lastEpoch;
+                    // The notifications that are still in transit may be overtaken, so these follow in order.
+                    List.copyOf(watchers).stream()
+                            .filter(watcher -> watcher.path.startsWith(prefix))
+                            .forEach(Watcher::restart);
+                    call(TreeListener::onResumed);
+                }
+            });
+        }
+
+        void call(Consumer<TreeListener> event) {
+            loop.executeIfAlive(() -> {
+                if (!stopped) {
+                    event.accept(listener);
+                }
+            });
+        }
+
+        @Override
+        public void close() {
+            stopped = true;
+            interrupt();
+            trees.remove(this);
         }
     }
 

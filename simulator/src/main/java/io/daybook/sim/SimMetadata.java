@@ -27,9 +27,12 @@ public final class SimMetadata {
     private final SimZnode root = new SimZnode("/", null);
     private final Map<Long, SimMetaStore> sessions = new LinkedHashMap<>();
     private final List<Runnable> outageWatchers = new ArrayList<>();
+    private final Set<SimMetaStore> treeWatchers = new LinkedHashSet<>();
+    private boolean treeWatches = true;
     private Duration sessionTimeout = Duration.ofSeconds(10);
     private long clockOffsetMillis;
     private long change;
+
     private long nextSession = 1_000;
     private boolean outage;
     private @Nullable Boolean loseNext;
@@ -133,7 +136,7 @@ public final class SimMetadata {
                 findOrAdd(path).update(change, node);
             }
         });
-        touched.forEach(SimZnode::notifyWatchers);
+        touched.forEach(this::notifyWatchers);
         List.copyOf(sessions.values()).forEach(SimMetaStore::expire);
     }
 
@@ -183,12 +186,34 @@ public final class SimMetadata {
         return change;
     }
 
+    /** Makes the service ignore later tree watches, as an old ZooKeeper does. */
+    public void disableTreeWatches() {
+        treeWatches = false;
+    }
+
     /** Returns the number of open sessions. */
     public int sessionCount() {
         return sessions.size();
     }
 
     // ---- for the clients
+
+    boolean supportsTreeWatches() {
+        return treeWatches;
+    }
+
+    void watchTrees(SimMetaStore client) {
+        treeWatchers.add(client);
+    }
+
+    void unwatchTrees(SimMetaStore client) {
+        treeWatchers.remove(client);
+    }
+
+    private void notifyWatchers(SimZnode node) {
+        node.notifyWatchers();
+        treeWatchers.forEach(client -> client.onChanged(node.path()));
+    }
 
     boolean isInOutage() {
         return outage;
@@ -254,7 +279,7 @@ public final class SimMetadata {
             for (SimZnode node : owned) {
                 remove(node, touched);
             }
-            touched.forEach(SimZnode::notifyWatchers);
+            touched.forEach(this::notifyWatchers);
         }
     }
 
@@ -355,7 +380,7 @@ public final class SimMetadata {
             }
             throw refused;
         }
-        touched.forEach(SimZnode::notifyWatchers);
+        touched.forEach(this::notifyWatchers);
     }
 
     private String create(String path, byte[] data, Mode mode, long session, Set<SimZnode> touched) {

@@ -182,7 +182,8 @@ record ChainPlan(
                     && !segment.isFinal()
                     && !segment.isReplacement()
                     && segment.startOffset() == segment.endOffset()
-                    && (segment.lastEnd().marker() == Marker.RELEASE || segment.lastEnd().marker() == Marker.ROLL);
+                    && (segment.lastEnd().marker() == Marker.RELEASE
+                            || segment.lastEnd().marker() == Marker.ROLL);
         }
 
         /** A fenced ledger is deleted much later than others, and a depleted one is being deleted. */

@@ -249,7 +249,8 @@ final class LedgerRebuild {
     }
 
     /** Returns the end of a ledger that a recovery has closed with outdated ensembles, and otherwise null. */
-    @Nullable End misplacedEnd() {
+    @Nullable
+    End misplacedEnd() {
         LedgerMetadata metadata = stored;
         return metadata != null && metadata.closed() && misplaces(metadata, metadata.lastEntry())
                 ? new End(metadata.lastEntry(), metadata.length(), TailState.initial(0), Marker.NONE)

@@ -132,8 +132,16 @@ class ChainPlanTest {
     @Test
     void reportsNoLossForTheRemainsOfASegmentThatEndedEmpty() {
         FoundSegment remains = new FoundSegment(
-                new LedgerId(11), 2, 1, null, ReplacementLabel.getDefaultInstance(), 0, end(0, 5, Marker.NONE),
-                List.of(end(2, 5, Marker.RELEASE)), "no first entry", true);
+                new LedgerId(11),
+                2,
+                1,
+                null,
+                ReplacementLabel.getDefaultInstance(),
+                0,
+                end(0, 5, Marker.NONE),
+                List.of(end(2, 5, Marker.RELEASE)),
+                "no first entry",
+                true);
 
         ChainPlan plan = plan(written(10, 1, 1, 0, 5), remains, written(12, 3, 2, 5, 9));
 

@@ -33,6 +33,12 @@ public interface MetaStore extends AutoCloseable {
     /** The expected version that makes a write unconditional. */
     int ANY_VERSION = -1;
 
+    /** The {@link #eventEpoch} of a path that no tree watch covers. */
+    long NO_EVENTS = -1;
+
+    /** The {@link #eventEpoch} of a path whose tree watch is interrupted. */
+    long EVENTS_INTERRUPTED = 0;
+
     /** Reads a node, and completes with null if it does not exist. The result may be stale. */
     Promise<@Nullable Node> get(String path, Loop loop);
 
@@ -89,6 +95,22 @@ public interface MetaStore extends AutoCloseable {
      * spurious, so the caller should read the node again after each one.
      */
     Watch watch(String path, Runnable changed, Loop loop);
+
+    /**
+     * Reports the changes of all nodes below {@code root}, at the cost of one watch. A store that cannot do that never calls the listener.
+     */
+    default Watch watchTree(String root, TreeListener listener, Loop loop) {
+        return () -> {};
+    }
+
+    /**
+     * Returns a positive number while a {@link #watchTree tree watch} covers {@code path}, and otherwise {@link #NO_EVENTS} or {@link #EVENTS_INTERRUPTED}.
+     * For as long as the number stays the same, the watches of the path miss no change, and each is called before any response that
+     * reflects the change completes on the same loop.
+     */
+    default long eventEpoch(String path) {
+        return NO_EVENTS;
+    }
 
     /**
      * Returns the id of the current session, which owns the ephemeral nodes. It changes when an expired session is
@@ -191,6 +213,19 @@ public interface MetaStore extends AutoCloseable {
      */
     interface SessionListener {
         void onSession(Session state);
+    }
+
+    /**
+     * Receives the changes of a tree.
+     *
+     * @hidden
+     */
+    interface TreeListener {
+        /** The node may have been created, changed or deleted. */
+        void onChanged(String path);
+
+        /** Changes are reported from now on, for the first time or after an interruption. Earlier ones may have been missed. */
+        void onResumed();
     }
 
     /**

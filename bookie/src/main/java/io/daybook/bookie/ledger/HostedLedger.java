@@ -415,6 +415,11 @@ public final class HostedLedger {
         return reused() ? null : storedLacPacket();
     }
 
+    /** Returns whether the ledger's state makes this bookie refuse the adds of its writer. */
+    public boolean rejectsWriter() {
+        return fenced || suspect || deleted || reused();
+    }
+
     private byte @Nullable [] storedLacPacket() {
         return explicitLac == null ? null : explicitLac.packet();
     }

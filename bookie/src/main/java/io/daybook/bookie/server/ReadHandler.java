@@ -280,7 +280,18 @@ final class ReadHandler {
         context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, ByteBuf body) {
-                context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), lacPacket(ledger), body));
+                boolean wanted = read.firstWantedEntry() <= 0
+                        || body.getLong(body.readerIndex() + Long.BYTES) >= read.firstWantedEntry();
+                if (!wanted) {
+                    body.release();
+                }
+                context.respond(new Response.ReadLac(
+                        read.tag(),
+                        Status.OK,
+                        read.ledgerId(),
+                        lacPacket(ledger),
+                        wanted ? body : null,
+                        read.firstWantedEntry() < 0 ? null : Boolean.valueOf(ledger.rejectsWriter())));
             }
 
             @Override

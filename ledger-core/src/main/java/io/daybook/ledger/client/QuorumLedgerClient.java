@@ -198,6 +198,21 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     @Override
+    public CompletableFuture<LedgerReader> openKnown(LedgerId ledger, LedgerMetadata known, OpenOptions options) {
+        // Version 0 is at most that of the known metadata, so the reader still applies every later change.
+        return runOn(
+                loop(ledger, options),
+                (clientLoop, result) -> deliver(
+                        QuorumReader.open(
+                                ledger,
+                                new Versioned<>(known, 0),
+                                LedgerAccess.password(known, options),
+                                "",
+                                clientLoop),
+                        result));
+    }
+
+    @Override
     public CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options) {
         return runOn(loop(ledger, options), (clientLoop, result) -> {
             withMetadata(ledger, options, clientLoop, result, (found, password) -> {

@@ -97,8 +97,10 @@ public record ClusterLayout(
                         "the cluster at %s keeps its ledgers in the %s layout; write zk+%s in the URI, or plain zk"
                                 .formatted(uri, tree.uriName(), tree.uriName()));
             }
-            return MetaFailures.retry(loop, failure -> MetaFailures.kind(failure) == Kind.AMBIGUOUS,
- () -> inSameSession(store, session.get(), uri).ensure(root + "/available/readonly", loop))
+            return MetaFailures.retry(
+                            loop,
+                            failure -> MetaFailures.kind(failure) == Kind.AMBIGUOUS,
+                            () -> inSameSession(store, session.get(), uri).ensure(root + "/available/readonly", loop))
                     .thenCompose(
                             done -> inSameSession(store, session.get(), uri).get(root + "/INSTANCEID", loop))
                     .thenCompose(node -> {

@@ -7,6 +7,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.TreeListener;
 import io.daybook.ledger.metadata.MetadataMetrics.Call;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -152,6 +153,16 @@ public final class SameClusterStore implements MetaStore {
     @Override
     public Watch watch(String path, Runnable changed, Loop loop) {
         return store.watch(path, changed, loop);
+    }
+
+    @Override
+    public Watch watchTree(String root, TreeListener listener, Loop loop) {
+        return store.watchTree(root, listener, loop);
+    }
+
+    @Override
+    public long eventEpoch(String path) {
+        return store.eventEpoch(path);
     }
 
     @Override

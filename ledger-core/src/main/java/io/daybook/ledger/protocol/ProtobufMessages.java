@@ -106,7 +106,12 @@ final class ProtobufMessages {
             }
             case READ_LAC -> {
                 return in.hasReadLacRequest()
-                        ? new Request.ReadLac(tag, in.getReadLacRequest().getLedgerId())
+                        ? new Request.ReadLac(
+                                tag,
+                                in.getReadLacRequest().getLedgerId(),
+                                in.getReadLacRequest().hasFirstWantedEntry()
+                                        ? in.getReadLacRequest().getFirstWantedEntry()
+                                        : -1)
                         : null;
             }
             case FORCE -> {
@@ -253,7 +258,8 @@ final class ProtobufMessages {
                             combinedStatus(outer, m.getStatus()),
                             m.getLedgerId(),
                             m.hasLacBody() ? buffer(m.getLacBody()) : null,
-                            m.hasLastEntryBody() ? buffer(m.getLastEntryBody()) : null);
+                            m.hasLastEntryBody() ? buffer(m.getLastEntryBody()) : null,
+                            m.hasFenced() ? Boolean.valueOf(m.getFenced()) : null);
                 }
             }
             case FORCE -> {

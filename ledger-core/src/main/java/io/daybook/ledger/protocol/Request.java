@@ -200,8 +200,20 @@ public sealed interface Request {
         }
     }
 
-    /** Reads the latest explicit LAC packet and the last entry. */
-    record ReadLac(Tag tag, long ledgerId) implements Request {
+    /**
+     * Reads the latest explicit LAC packet and the last entry.
+     *
+     * @param firstWantedEntry if not negative, the response also tells whether the ledger is fenced, and omits an entry with a lower id
+     */
+    record ReadLac(Tag tag, long ledgerId, long firstWantedEntry) implements Request {
+        public ReadLac {
+            firstWantedEntry = Math.max(-1, firstWantedEntry);
+        }
+
+        public ReadLac(Tag tag, long ledgerId) {
+            this(tag, ledgerId, -1);
+        }
+
         @Override
         public Operation operation() {
             return Operation.READ_LAC;
@@ -209,7 +221,7 @@ public sealed interface Request {
 
         @Override
         public ReadLac tagged(Tag tag) {
-            return new ReadLac(tag, ledgerId);
+            return new ReadLac(tag, ledgerId, firstWantedEntry);
         }
     }
 

@@ -191,13 +191,24 @@ public sealed interface Response {
         }
     }
 
-    /** The response to {@link Request.ReadLac}. */
+    /**
+     * The response to {@link Request.ReadLac}.
+     *
+     * @param fenced whether the bookie rejects the writer's adds, or null if it has not said
+     */
     record ReadLac(
             Tag tag,
             Status status,
             long ledgerId,
             @Nullable ByteBuf lacBody,
-            @Nullable ByteBuf lastEntryBody) implements Response {
+            @Nullable ByteBuf lastEntryBody,
+            @Nullable Boolean fenced)
+            implements Response {
+        public ReadLac(
+                Tag tag, Status status, long ledgerId, @Nullable ByteBuf lacBody, @Nullable ByteBuf lastEntryBody) {
+            this(tag, status, ledgerId, lacBody, lastEntryBody, null);
+        }
+
         @Override
         public Operation operation() {
             return Operation.READ_LAC;

@@ -83,9 +83,9 @@ final class V3Reader {
             return new Request.WriteLac(tag, numbers[1], numbers[2], key, body(frame, 4));
         }
         if (op == Operation.READ_LAC && subField == READ_LAC) {
-            fields(frame, 0, 0b0000_0010);
+            fields(frame, 0, 0b1000_0010);
             require(0b0000_0010);
-            return new Request.ReadLac(tag, numbers[1]);
+            return new Request.ReadLac(tag, numbers[1], has(7) ? numbers[7] : -1);
         }
         if (op == Operation.FORCE && subField == FORCE) {
             fields(frame, 0, 0b0000_0010);
@@ -158,11 +158,12 @@ final class V3Reader {
             return new Response.WriteLac(tag, status(), numbers[2]);
         }
         if (op == Operation.READ_LAC && subField == READ_LAC) {
-            fields(frame, 0b0001_1000, 0b0000_0110);
+            fields(frame, 0b0001_1000, 0b1000_0110);
             require(0b0000_0110);
             ByteBuf lac = has(3) ? frame.retainedSlice(from[3], size[3]) : null;
             ByteBuf last = has(4) ? frame.retainedSlice(from[4], size[4]) : null;
-            return new Response.ReadLac(tag, status(), numbers[2], lac, last);
+            return new Response.ReadLac(
+                    tag, status(), numbers[2], lac, last, has(7) ? Boolean.valueOf(numbers[7] != 0) : null);
         }
         if (op == Operation.FORCE && subField == FORCE) {
             fields(frame, 0, 0b0000_0110);

@@ -91,7 +91,9 @@ public final class WireV3 {
             return encode(m, allocator);
         }
         if (request instanceof Request.ReadLac m) {
-            return encodeLedger(m.tag(), m.operation(), READ_LAC, m.ledgerId(), allocator);
+            return m.firstWantedEntry() < 0
+                    ? encodeLedger(m.tag(), m.operation(), READ_LAC, m.ledgerId(), allocator)
+                    : encode(m, allocator);
         }
         if (request instanceof Request.Force m) {
             return encodeLedger(m.tag(), m.operation(), FORCE, m.ledgerId(), allocator);
@@ -315,13 +317,23 @@ public final class WireV3 {
         }
     }
 
+    private static ByteBuf encode(Request.ReadLac m, ByteBufAllocator allocator) {
+        int subSize = ProtoOut.number(1, m.ledgerId()) + ProtoOut.number(7, m.firstWantedEntry());
+        ByteBuf out = request(m.tag(), m.operation(), READ_LAC, subSize, subSize, allocator);
+        ProtoOut.number(out, 1, m.ledgerId());
+        ProtoOut.number(out, 7, m.firstWantedEntry());
+        return out;
+    }
+
     private static ByteBuf encode(Response.ReadLac m, ByteBufAllocator allocator) {
         ByteBuf lac = m.lacBody();
         ByteBuf last = m.lastEntryBody();
+        Boolean fenced = m.fenced();
         int subSize = ProtoOut.number(1, m.status().v3())
                 + ProtoOut.number(2, m.ledgerId())
                 + (lac == null ? 0 : ProtoOut.bytes(3, lac.readableBytes()))
-                + (last == null ? 0 : ProtoOut.bytes(4, last.readableBytes()));
+                + (last == null ? 0 : ProtoOut.bytes(4, last.readableBytes()))
+                + (fenced == null ? 0 : ProtoOut.number(7, 1));
         ByteBuf out = response(m.tag(), m.operation(), m.status(), READ_LAC, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
@@ -330,6 +342,9 @@ public final class WireV3 {
         }
         if (last != null) {
             ProtoOut.bytes(out, 4, last);
+        }
+        if (fenced != null) {
+            ProtoOut.number(out, 7, fenced ? 1 : 0);
         }
         m.release();
         return out;

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +40,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     private final LedgerId ledger;
     private final String decisions;
+    private final Password password;
     private final ClientLoop clientLoop;
     private final Loop loop;
     private final EntryDigest digest;
@@ -48,6 +50,9 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     private final Set<Promise<?>> pending = new LinkedHashSet<>();
     private boolean handleClosed;
 
+    // The reader of which this one is a duplicate, or null.
+    private @Nullable QuorumReader original;
+
     private QuorumReader(
             LedgerId ledger,
             Versioned<LedgerMetadata> initial,
@@ -56,6 +61,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
             ClientLoop clientLoop) {
         this.ledger = ledger;
         this.decisions = decisions;
+        this.password = password;
         this.clientLoop = clientLoop;
         IsolatedLoop isolated = new IsolatedLoop(clientLoop.loop());
         this.loop = isolated;
@@ -105,6 +111,9 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
 
     @Override
     public CompletableFuture<Long> readLastAddConfirmed() {
+        if (original != null) {
+            return onLoop(result -> queryLastAddConfirmed(false, result));
+        }
         return onLoop(result -> Futures.whenDone(tail.syncMetadataIfOpen(), loop, (fresh, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
@@ -117,6 +126,29 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     @Override
     public CompletableFuture<Long> peekLastAddConfirmed() {
         return onLoop(result -> queryLastAddConfirmed(true, result));
+    }
+
+    @Override
+    public CompletableFuture<LedgerReader.Probe> probe(long firstWantedEntry, boolean quorumSuffices) {
+        return onLoop(result -> {
+            if (closed()) {
+                result.complete(new LedgerReader.Probe(false, null));
+            } else {
+                LedgerProbe.start(ledger, digest, tail, firstWantedEntry, quorumSuffices, clientLoop, result);
+            }
+        });
+    }
+
+    @Override
+    public @Nullable LedgerReader duplicate() {
+        if (handleClosed || tail.hasEnded()) {
+            return null;
+        }
+        QuorumReader copy = new QuorumReader(ledger, tail.versionedMetadata(), password, "", clientLoop);
+        copy.original = this;
+        clientLoop.register(copy);
+        copy.tail.startFrom(tail);
+        return copy;
     }
 
     private void queryLastAddConfirmed(boolean firstHigherSuffices, Promise<Long> result) {

@@ -24,7 +24,9 @@ import io.daybook.ledger.session.MetadataFailures;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,6 +79,10 @@ final class TailWatch {
 
     private boolean refreshing;
     private boolean refreshAgain;
+
+    // The watch from which this one was started, and those that were started from this one.
+    private @Nullable TailWatch original;
+    private final Set<TailWatch> duplicates = new LinkedHashSet<>(0);
 
     private final List<Waiter> waiters = new ArrayList<>();
 
@@ -169,6 +175,27 @@ final class TailWatch {
             // Pick up any change between the initial read and the start of the watch.
             refresh();
         }
+    }
+
+    /**
+     * Starts without a read. A change that {@code source} has not applied yet reaches this watch through it. In return,
+     * it gets the changes that this watch finds, such as the repair of a closed ledger.
+     */
+    void startFrom(TailWatch source) {
+        original = source;
+        advanceLac(source.lastAddConfirmed);
+        if (!closed()) {
+            source.duplicates.add(this);
+            watch = clientLoop.metadata().watch(ledger, this::refresh, loop);
+        }
+    }
+
+    Versioned<LedgerMetadata> versionedMetadata() {
+        return versionedMetadata;
+    }
+
+    boolean hasEnded() {
+        return stopReason != null;
     }
 
     /** Rereads the metadata in the background. Calls during a read are coalesced into one further read. */
@@ -274,6 +301,10 @@ final class TailWatch {
             backoff = INITIAL_BACKOFF;
             nextRound();
         }
+        List.copyOf(duplicates).forEach(duplicate -> duplicate.onMetadata(found));
+        if (original != null) {
+            original.onMetadata(found);
+        }
     }
 
     private void unwatch() {
@@ -323,6 +354,9 @@ final class TailWatch {
     /** Stops watching and polling, and fails all waiters with {@code why}. */
     void end(LedgerException why) {
         stopReason = why;
+        if (original != null) {
+            original.duplicates.remove(this);
+        }
         unwatch();
         endRound();
         for (Waiter waiter : new ArrayList<>(waiters)) {

@@ -13,6 +13,7 @@ import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.TreeListener;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.NotSentException;
@@ -288,6 +289,16 @@ public final class ZooKeeperMetaStore implements MetaStore {
     @Override
     public Watch watch(String path, Runnable changed, Loop loop) {
         return watches.add(path, changed, loop);
+    }
+
+    @Override
+    public Watch watchTree(String root, TreeListener listener, Loop loop) {
+        return watches.addTree(root, listener, loop);
+    }
+
+    @Override
+    public long eventEpoch(String path) {
+        return watches.eventEpoch(path);
     }
 
     @Override

@@ -4,14 +4,19 @@ import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.TreeListener;
 import io.daybook.base.seam.MetaStore.Watch;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
@@ -21,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Provides lasting watches on top of ZooKeeper's one-time watches. Each watched path has one data watch and one child
- * watch, which all its listeners share. Both are set again after every event and every reconnection. ZooKeeper's
- * persistent watches are not used, because older servers and some watch managers lack them.
+ * watch, which all its listeners share. Both are set again after every event and every reconnection. A path below a
+ * {@link TreeWatch} needs no watches of its own.
  *
  * <p>Thread safety: may be called from any thread. The lock guards the table, and orders the requests for one path.
  */
@@ -33,6 +38,12 @@ final class ZooKeeperWatches implements Watcher {
     private final MetadataUri uri;
     private final ZooKeeperSession session;
     private final SortedMap<String, List<Registration>> byPath = new TreeMap<>();
+
+    // The paths that may have one-time watches on the server.
+    private final Set<String> armed = new HashSet<>();
+
+    private final List<TreeWatch> trees = new CopyOnWriteArrayList<>();
+    private long lastEpoch;
 
     ZooKeeperWatches(MetadataUri uri, ZooKeeperSession session) {
         this.uri = uri;
@@ -45,7 +56,7 @@ final class ZooKeeperWatches implements Watcher {
         Registration registration = new Registration(path, changed, loop);
         List<Registration> all = byPath.computeIfAbsent(path, unwatched -> new ArrayList<>());
         all.add(registration);
-        if (all.size() == 1) {
+        if (all.size() == 1 && !isCovered(path)) {
             arm(path);
         }
         return registration;
@@ -53,8 +64,65 @@ final class ZooKeeperWatches implements Watcher {
 
     /** Sets all watches again. Must be called after each reconnection. */
     synchronized void armAll() {
-        byPath.keySet().forEach(this::arm);
+        trees.forEach(TreeWatch::arm);
+        byPath.keySet().stream().filter(path -> !isCovered(path)).forEach(this::arm);
     }
+
+    // ---- trees
+
+    synchronized Watch addTree(String root, TreeListener listener, Loop loop) {
+        PathUtils.validatePath(root);
+        for (TreeWatch tree : trees) {
+            if (tree.root().equals(root)) {
+                return tree.subscribe(listener, loop);
+            }
+        }
+        TreeWatch tree = new TreeWatch(root, session, this);
+        trees.add(tree);
+        Watch subscription = tree.subscribe(listener, loop);
+        tree.arm();
+        return subscription;
+    }
+
+    synchronized void removeTree(TreeWatch tree) {
+        trees.remove(tree);
+        unwatch(tree.root());
+        arm(tree.root());
+        armBelow(tree.root());
+    }
+
+    /** See {@link MetaStore#eventEpoch}. */
+    long eventEpoch(String path) {
+        for (TreeWatch tree : trees) {
+            if (path.startsWith(tree.root()) && path.startsWith("/", tree.root().length())) {
+                return tree.epoch();
+            }
+        }
+        return MetaStore.NO_EVENTS;
+    }
+
+    private boolean isCovered(String path) {
+        return eventEpoch(path) != MetaStore.NO_EVENTS;
+    }
+
+    synchronized long nextEpoch() {
+        return ++lastEpoch;
+    }
+
+    synchronized void notifyBelow(String root) {
+        below(root).forEach(this::notifyListeners);
+    }
+
+    synchronized void armBelow(String root) {
+        below(root).forEach(this::arm);
+    }
+
+    private Set<String> below(String root) {
+        // The character '0' follows the slash.
+        return byPath.subMap(root + "/", root + "0").keySet();
+    }
+
+    // ---- single nodes
 
     @Override
     public void process(WatchedEvent event) {
@@ -73,6 +141,11 @@ final class ZooKeeperWatches implements Watcher {
         if (!byPath.containsKey(path)) {
             return;
         }
+        if (isCovered(path)) {
+            notifyListeners(path);
+            return;
+        }
+        armed.add(path);
         Request watchNode = Request.of(path, curator -> curator.checkExists().usingWatcher(this));
         Request watchChildren =
                 Request.of(path, curator -> curator.getChildren().usingWatcher(this));
@@ -93,7 +166,7 @@ final class ZooKeeperWatches implements Watcher {
                 });
     }
 
-    private synchronized void notifyListeners(String path) {
+    synchronized void notifyListeners(String path) {
         byPath.getOrDefault(path, List.of()).forEach(Registration::notifyListener);
     }
 
@@ -102,16 +175,21 @@ final class ZooKeeperWatches implements Watcher {
         List<Registration> all = byPath.get(path);
         if (all != null && all.remove(registration) && all.isEmpty()) {
             byPath.remove(path);
-            // Removing a single watcher would leave the watch on the server, so all watchers of the path are removed.
-            // A failure can be ignored: a lost connection removes the watches too.
-            Request unwatch = Request.of(
-                    path,
-                    curator -> curator.watchers()
-                            .removeAll()
-                            .ofType(WatcherType.Any)
-                            .locally());
-            session.send(ANY_SESSION, Code.NOWATCHER, unwatch);
+            if (armed.remove(path)
+                    && trees.stream().noneMatch(tree -> tree.root().equals(path))) {
+                unwatch(path);
+            }
         }
+    }
+
+    private void unwatch(String path) {
+        // Removing a single watcher would leave the watch on the server, so all watchers of the path are removed.
+        // A failure can be ignored: a lost connection removes the watches too.
+        Request unwatch = Request.of(
+                path,
+                curator ->
+                        curator.watchers().removeAll().ofType(WatcherType.Any).locally());
+        session.send(ANY_SESSION, Code.NOWATCHER, unwatch);
     }
 
     /** One listener of one path. */
