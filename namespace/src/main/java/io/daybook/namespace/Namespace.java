@@ -431,6 +431,16 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
+     * Returns the cache of a proxy. The first call starts watching the whole namespace.
+     *
+     * @hidden
+     */
+    @Internal
+    default MetadataCache cache() {
+        throw new StreamException.Unsupported("the cache needs a direct connection to the metadata store", null);
+    }
+
+    /**
      * Returns the view of the streams as Kafka topics.
      *
      * @hidden

@@ -178,6 +178,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public MetadataCache cache() {
+        return delegate.cache();
+    }
+
+    @Override
     public Metrics metrics() {
         return delegate.metrics();
     }

@@ -2,6 +2,7 @@ package io.daybook.stream;
 
 import io.daybook.base.Internal;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -129,6 +130,18 @@ public interface LogStream {
      */
     default CompletableFuture<List<CursorInfo>> cursors() {
         return unsupported("list cursors");
+    }
+
+    /**
+     * Finds one cursor, at a cost that does not depend on the others.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Optional<CursorInfo>> findCursor(String cursor) {
+        return cursors()
+                .thenApply(all ->
+                        all.stream().filter(each -> each.name().equals(cursor)).findFirst());
     }
 
     /**

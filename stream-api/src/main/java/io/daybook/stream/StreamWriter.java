@@ -140,6 +140,14 @@ public interface StreamWriter {
     default void onReleaseRequested(Runnable listener) {}
 
     /**
+     * Sets the listener of a proxy's writer, which runs on the stream's loop once the stream is being renamed or deleted.
+     *
+     * @hidden
+     */
+    @Internal
+    default void onNameLost(Runnable listener) {}
+
+    /**
      * Closes the current segment and starts a new one.
      *
      * @return a future that completes when appends go to the new segment. It fails with {@code Unsupported} through a

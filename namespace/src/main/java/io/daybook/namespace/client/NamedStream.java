@@ -8,12 +8,10 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerException;
-import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NameRelease;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
@@ -38,24 +36,27 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.CursorRecord;
-import io.daybook.stream.reader.StreamReaders;
+import io.daybook.stream.reader.StreamCache;
+import io.daybook.stream.reader.StreamCache.Snapshot;
 import io.daybook.stream.reader.TailQuery.Tail;
 import io.daybook.stream.writer.ConditionalTruncation;
 import io.daybook.stream.writer.ReplicationCheck;
-import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,32 +68,47 @@ import org.slf4j.LoggerFactory;
  * tail queries run on the stream's loop, and changes of metadata run on the main loop.
  *
  * @param nameVersion the version that the name must have for a change to be applied; see {@link Namespace#stream}
+ * @param cache if not null, the source of readers, tails and descriptions
  */
 record NamedStream(
         NamespaceComponents components,
         NamespaceLifecycle lifecycle,
         String name,
         StreamId id,
-        OptionalLong nameVersion)
+        OptionalLong nameVersion,
+        @Nullable StreamCache cache)
         implements LogStream {
     private static final Duration RESUME_BACKOFF = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(30);
-    private static final Backoff FENCE_BACKOFF = Backoff.fixed(Duration.ofMillis(200));
+
     private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff CLOCK_BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
+
+    NamedStream(
+            NamespaceComponents components,
+            NamespaceLifecycle lifecycle,
+            String name,
+            StreamId id,
+            OptionalLong nameVersion) {
+        this(components, lifecycle, name, id, nameVersion, null);
+    }
 
     @Override
     public CompletableFuture<StreamInfo> describe() {
         return lifecycle.callOn(
-                streamLoop(), () -> components.readers().describe(id).thenApply(NamedStream::info));
+                streamLoop(), () -> queryTail(components.readers()::describe).thenApply(NamedStream::info));
+    }
+
+    private Promise<Tail> queryTail(Function<StreamId, Promise<Tail>> uncached) {
+        return cache == null ? uncached.apply(id) : cache.snapshot(id).thenApply(Snapshot::tail);
     }
 
     @Override
     public CompletableFuture<Long> tail() {
         return lifecycle.callOn(
-                streamLoop(), () -> components.readers().tail(id).thenApply(Tail::offset));
+                streamLoop(), () -> queryTail(components.readers()::tail).thenApply(Tail::offset));
     }
 
     @Override
@@ -158,6 +174,20 @@ record NamedStream(
                 .thenApply(all -> all.entrySet().stream()
                         .map(each -> info(each.getKey(), each.getValue()))
                         .toList()));
+    }
+
+    @Override
+    public CompletableFuture<Optional<CursorInfo>> findCursor(String cursor) {
+        StreamName parsed;
+        try {
+            parsed = StreamName.ofCursor(cursor);
+        } catch (StreamException.Invalid noCursorHasSuchAName) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return lifecycle.call(() -> directory()
+                .metadata(id)
+                .thenCompose(exists -> components.cursors().read(id, parsed, loop()))
+                .thenApply(found -> Optional.ofNullable(found).map(stored -> info(cursor, stored.value()))));
     }
 
     @Override
@@ -251,7 +281,8 @@ record NamedStream(
         ConditionalTruncation truncation =
                 (offset, condition) -> components.deletion().truncateIf(condition, id, offset);
         return checkClock()
-                .thenCompose(ready -> components.writers().open(id, options, claim, truncation))
+                .thenCompose(ready ->
+                        components.writers().open(id, claim.isProxy() ? name : null, options, claim, truncation))
                 .thenApply(writer -> {
                     writer.closed().exceptionally(failure -> {
                         if (Futures.cause(failure) instanceof StreamException.Unavailable unavailable
@@ -278,13 +309,31 @@ record NamedStream(
 
     /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
-        StreamReaders readers = components.readers();
-        CompletableFuture<StreamReader> opened =
-                start.kind() == StartPosition.Kind.CURSOR || start.kind() == StartPosition.Kind.EXACT_TXID
-                        ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
-                                .thenCompose(offset -> readers.open(id, StartPosition.offset(offset), options))
-                        : readers.open(id, start, options);
+        CompletableFuture<StreamReader> opened = needsNamespace(start)
+                ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
+                        .thenCompose(offset -> openResolved(StartPosition.offset(offset), options))
+                : openResolved(start, options);
         return opened.thenApply(lifecycle::trackReader);
+    }
+
+    /** Opens a reader from a snapshot. A cursor may have moved beyond that, and therefore gets a new one. */
+    CompletableFuture<StreamReader> openReader(Snapshot snapshot, StartPosition start, ReaderOptions options) {
+        return needsNamespace(start)
+                ? openReader(start, options)
+                : lifecycle.callOn(
+                        streamLoop(),
+                        result -> snapshot.openReader(start, options).thenApply(lifecycle::trackReader),
+                        StreamReader::close);
+    }
+
+    private static boolean needsNamespace(StartPosition start) {
+        return start.kind() == StartPosition.Kind.CURSOR || start.kind() == StartPosition.Kind.EXACT_TXID;
+    }
+
+    private Promise<StreamReader> openResolved(StartPosition start, ReaderOptions options) {
+        return cache == null
+                ? components.readers().open(id, start, options)
+                : cache.snapshot(id).thenCompose(snapshot -> snapshot.openReader(start, options));
     }
 
     /**
@@ -337,7 +386,9 @@ record NamedStream(
     }
 
     private CompletableFuture<StreamInfo> changeAndDescribe(Supplier<CompletableFuture<Void>> change) {
-        return lifecycle.call(() -> change.get().thenCompose(changed -> describe()));
+        return lifecycle.call(() -> change.get()
+                .thenCompose(changed -> components.readers().describe(id))
+                .thenApply(NamedStream::info));
     }
 
     /** Resolves a position to the offset that it currently refers to. */
@@ -400,25 +451,15 @@ record NamedStream(
 
     /** Fences the open ledgers of a deleted stream, so that the bookies reject further appends by its last owner. */
     Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
-        Deadline deadline = Deadline.after(loop().clock(), FENCE_TIMEOUT);
-        return Async.forEach(loop(), deleted.unended(), 1, segment -> fence(segment, deadline))
-                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of(), OptionalLong.empty())));
-    }
-
-    private Promise<Void> fence(SegmentInfo segment, Deadline deadline) {
-        OpenOptions options = OpenOptions.DEFAULT.withLoop(loop());
-        Supplier<Promise<Void>> attempt =
-                () -> loop().<LedgerReader>adopt(SegmentLedgers.takeOver(components.ledgers(), id, segment, options))
-                        .thenAccept(LedgerReader::close)
-                        .recover(LedgerException.NoSuchLedger.class, alreadyDeleted -> null);
-        return Retry.until(loop(), deadline, FENCE_BACKOFF, failure -> true, attempt)
+        return NameRelease.fenceAll(deleted, components.ledgers(), FENCE_TIMEOUT, loop())
                 .recover(Exception.class, failure -> {
                     throw new StreamException.Unavailable(
                             Outcome.UNKNOWN,
-                            "stream %s is deleted, but ledger %s could not be fenced: %s"
-                                    .formatted(name, segment.ledger(), failure.getMessage()),
+                            "stream %s is deleted, but its open segment could not be fenced: %s"
+                                    .formatted(name, failure.getMessage()),
                             failure);
-                });
+                })
+                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of(), OptionalLong.empty())));
     }
 
     private static CursorInfo info(String name, CursorRecord cursor) {

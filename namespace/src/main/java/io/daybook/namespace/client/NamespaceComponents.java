@@ -6,7 +6,9 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
+import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.namespace.metadata.TopicDirectory;
 import io.daybook.namespace.metadata.TopicLookups;
@@ -16,11 +18,14 @@ import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.writer.StreamWriters;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * The components that a namespace shares with its {@link NamedStream} handles.
  *
  * @param instances registers this process, and finds the others
+ * @param streams stores the metadata of streams
+ * @param events starts watching the namespace
  * @param directories create, find, change and delete streams; one for each loop
  * @param topicLookups reads topics
  * @param topics creates, changes and deletes topics
@@ -37,6 +42,8 @@ import java.util.List;
  */
 record NamespaceComponents(
         Instances instances,
+        StreamNodes streams,
+        Supplier<NamespaceEvents> events,
         List<StreamDirectory> directories,
         TopicLookups topicLookups,
         TopicDirectory topics,

@@ -22,6 +22,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
+import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -304,7 +305,7 @@ public final class Namespaces {
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
         List<StreamDirectory> directories = loops.all().stream()
-                .map(each -> new StreamDirectory(store, layout, streamNodes, entropy, each))
+                .map(each -> new StreamDirectory(store, layout, streamNodes, ledgers, entropy, each))
                 .toList();
         TopicLookups topicLookups = new TopicLookups(streamNodes, directories.get(0), loop);
         ClusterClock clusterClock = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
@@ -313,9 +314,11 @@ public final class Namespaces {
         StreamReaders readers = new StreamReaders(streamNodes, ledgers, config.reader(), loops, writers::committedTail);
         NamespaceComponents components = new NamespaceComponents(
                 instances,
+                streamNodes,
+                () -> new NamespaceEvents(store, layout, true, loop),
                 directories,
                 topicLookups,
-                new TopicDirectory(store, layout, streamNodes, topicLookups, entropy, loop),
+                new TopicDirectory(store, layout, streamNodes, topicLookups, ledgers, entropy, loop),
                 new NameListing(store, layout, loop),
                 new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),

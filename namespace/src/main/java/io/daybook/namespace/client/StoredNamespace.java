@@ -3,6 +3,7 @@ package io.daybook.namespace.client;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.ResolvingNamespace;
@@ -30,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * stream resolves the name once, and is then executed by a {@link NamedStream}.
  *
  * <p>Thread safety: all methods may be called from any thread, and run on the main loop. The exception is
- * {@link #open}, which a proxy calls for every request without a stream id: it runs on the loop that the name
+ * {@link #open}, which a proxy calls for every stream that it does not know: it runs on the loop that the name
  * hashes to.
  */
 final class StoredNamespace extends ResolvingNamespace {
@@ -48,11 +51,31 @@ final class StoredNamespace extends ResolvingNamespace {
     private final StreamDirectory directory;
     private final NamespaceLifecycle lifecycle;
 
+    // Guarded by this.
+    private @Nullable StoredMetadataCache cache;
+
     /** @param closeAfter the resources to close after the namespace, in this order */
     StoredNamespace(NamespaceComponents components, List<Runnable> closeAfter) {
         this.components = components;
         this.directory = components.directory();
-        this.lifecycle = new NamespaceLifecycle(components, closeAfter);
+        this.lifecycle = new NamespaceLifecycle(
+                components,
+                Stream.concat(Stream.<Runnable>of(this::closeCache), closeAfter.stream())
+                        .toList());
+    }
+
+    @Override
+    public synchronized MetadataCache cache() {
+        if (cache == null) {
+            cache = new StoredMetadataCache(this, components, lifecycle);
+        }
+        return cache;
+    }
+
+    private synchronized void closeCache() {
+        if (cache != null) {
+            cache.close();
+        }
     }
 
     @Override

@@ -71,8 +71,19 @@ final class NameGuard {
         return write(new Op.CheckVersion(bucket, version), operations);
     }
 
+    /** Throws what a write would fail with if the request carries another version. */
+    void checkVersion() {
+        if (hasOtherVersion()) {
+            throw conflict();
+        }
+    }
+
+    private boolean hasOtherVersion() {
+        return requiredVersion.isPresent() && requiredVersion.getAsLong() != version;
+    }
+
     private Promise<Void> write(Op condition, List<Op> operations) {
-        if (requiredVersion.isPresent() && requiredVersion.getAsLong() != version) {
+        if (hasOtherVersion()) {
             return loop.failed(conflict());
         }
         List<Op> all = new ArrayList<>(List.of(condition));

@@ -85,8 +85,12 @@ public record NamespaceLayout(String root) {
     }
 
     public String streamBucket(StreamId id) {
-        // The last two hexadecimal digits are the low byte of the id.
-        return streams() + "/" + id.toString().substring(14);
+        return streams() + "/" + bucket(id);
+    }
+
+    /** Returns the name of a stream's bucket: the last two hexadecimal digits of its id, which are the low byte. */
+    public static String bucket(StreamId id) {
+        return id.toString().substring(14);
     }
 
     public String stream(StreamId id) {
@@ -104,7 +108,11 @@ public record NamespaceLayout(String root) {
 
     /** Returns the parent node of a stream's cursors. */
     public String cursors(StreamId id) {
-        return root + "/cursors/" + id.toString().substring(14) + "/" + id;
+        return allCursors() + "/" + bucket(id) + "/" + id;
+    }
+
+    String allCursors() {
+        return root + "/cursors";
     }
 
     String cursor(StreamId id, StreamName cursor) {

@@ -9,6 +9,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamConfig;
@@ -16,6 +17,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataFormat;
@@ -50,12 +52,24 @@ public final class StreamDirectory {
     private final Loop loop;
     private final NameLookups lookups;
 
+    /** Creates the directory of a namespace without writers. */
     public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes streams, Entropy entropy, Loop loop) {
+        this(store, layout, streams, null, entropy, loop);
+    }
+
+    /** @param ledgers fences the writer of a stream that loses its name */
+    public StreamDirectory(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamNodes streams,
+            @Nullable LedgerClient ledgers,
+            Entropy entropy,
+            Loop loop) {
         this.store = store;
         this.layout = layout;
         this.streams = streams;
         this.cursors = new CursorNodes(store, layout);
-        this.trash = new StreamTrash(store, layout, streams, loop);
+        this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.entropy = entropy;
         this.loop = loop;
         this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
@@ -112,6 +126,7 @@ public final class StreamDirectory {
      * @return a promise of the marked metadata
      */
     public Promise<StreamMetadata> delete(StreamName name, StreamId id) {
+        NameRelease release = trash.newRelease();
         return change(
                         "delete stream '%s'".formatted(name),
                         () -> store.ensure(layout.trashDirectory(), loop)
@@ -121,7 +136,7 @@ public final class StreamDirectory {
                                         throw wrongName(name, id);
                                     }
                                     checkStandalone("delete", found.value());
-                                    return isLive(found) ? trash.add(found) : loop.completed(found.value());
+                                    return isLive(found) ? trash.add(found, release) : loop.completed(found.value());
                                 }))
                 .thenApply(deleted -> {
                     Deletions.LOG.info("deleted a stream on request: stream={} id={}", name, id);
@@ -149,6 +164,7 @@ public final class StreamDirectory {
      */
     public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
+        NameRelease release = trash.newRelease();
         return change(
                 "rename stream '%s'".formatted(name),
                 () -> guard.read()
@@ -166,12 +182,26 @@ public final class StreamDirectory {
                             }
                             checkStandalone("rename", found.value());
                             return store.ensure(layout.nameBucket(next.bucket()), loop)
-                                    .thenCompose(created -> moveName(guard, name, next, found));
+                                    .thenCompose(created -> checkRename(guard, next, id))
+                                    .thenCompose(possible -> release.prepare(found))
+                                    .thenCompose(prepared -> moveName(guard, name, next, found));
                         }));
     }
 
+    /** A rename that is bound to fail must not disturb the stream's writer. */
+    private Promise<Void> checkRename(NameGuard guard, StreamName next, StreamId id) {
+        guard.checkVersion();
+        return store.get(layout.name(next), loop).thenAccept(node -> {
+            StreamId holder = parseNameNode(node, next.value());
+            if (holder != null && !holder.equals(id)) {
+                throw alreadyExists(next);
+            }
+        });
+    }
+
     private Promise<Void> moveName(NameGuard guard, StreamName name, StreamName next, Versioned<StreamMetadata> found) {
-        List<Op> all = new ArrayList<>(streams.writeOps(found.value().named(next.value()), found.version()));
+        List<Op> all = new ArrayList<>(
+                streams.writeOps(NameWithdrawal.unmarked(found.value().named(next.value())), found.version()));
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
         all.add(streams.createNameOp(next, found.value().id()));
         return guard.writeAndRaise(all)
@@ -236,6 +266,13 @@ public final class StreamDirectory {
     /** Returns the failure for a name that no stream has. */
     public static StreamException notFound(StreamName name) {
         return new StreamException.NotFound("there is no stream '%s'; create it first".formatted(name));
+    }
+
+    /** Returns the failure of a request with an id whose name now refers to another stream. */
+    public static StreamException replaced(String name) {
+        return new StreamException.Deleted(
+                Outcome.NOT_APPLIED,
+                "stream %s was deleted or renamed, and its name now refers to another stream".formatted(name));
     }
 
     private static StreamException wrongName(StreamName name, StreamId id) {

@@ -20,8 +20,11 @@ import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.metadata.proto.SegmentPage;
 import io.daybook.stream.metadata.proto.StreamRecord;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +56,11 @@ public final class StreamNodes implements StreamMetadataStore {
             .maximumWeight(PAGE_CACHE_BYTES_MAX)
             .<PageKey, SegmentPage>weigher((key, page) -> OBJECT_BYTES * (1 + page.getSegmentsCount()))
             .build();
+
+    /** The last request of {@link #awaitEvents} on each loop. */
+    private final Map<Loop, Barrier> barriers = new ConcurrentHashMap<>();
+
+    private record Barrier(long startNanos, Promise<Long> result) {}
 
     public StreamNodes(MetaStore store, NamespaceLayout layout) {
         this(store, layout, SEGMENTS_MAX);
@@ -139,6 +147,27 @@ public final class StreamNodes implements StreamMetadataStore {
     @Override
     public MetaStore.Watch watch(StreamId stream, Runnable changed, Loop loop) {
         return store.watch(layout.stream(stream), changed, loop);
+    }
+
+    @Override
+    public long eventEpoch(StreamId stream) {
+        return store.eventEpoch(layout.stream(stream));
+    }
+
+    @Override
+    public Promise<Long> awaitEvents(Duration ageMax, Loop loop) {
+        return Async.on(loop, () -> {
+            long now = loop.clock().nanos();
+            Barrier last = barriers.get(loop);
+            if (last == null
+                    || last.result().isCompletedExceptionally()
+                    || now - last.startNanos() > ageMax.toNanos()) {
+                last = new Barrier(
+                        now, store.getLinearizable(layout.root(), loop).thenApply(node -> now));
+                barriers.put(loop, last);
+            }
+            return last.result().copy();
+        });
     }
 
     // ---- reading

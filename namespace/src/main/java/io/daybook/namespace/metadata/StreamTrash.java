@@ -6,6 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException.Outcome;
@@ -27,17 +28,30 @@ public final class StreamTrash {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamNodes streams;
+    private final @Nullable LedgerClient ledgers;
     private final Loop loop;
 
-    public StreamTrash(MetaStore store, NamespaceLayout layout, StreamNodes streams, Loop loop) {
+    /** @param ledgers fences the writers of streams; null if there are none */
+    public StreamTrash(
+            MetaStore store, NamespaceLayout layout, StreamNodes streams, @Nullable LedgerClient ledgers, Loop loop) {
+        this.ledgers = ledgers;
         this.store = store;
         this.layout = layout;
         this.streams = streams;
         this.loop = loop;
     }
 
+    /** Returns the state that the attempts of one command share. */
+    NameRelease newRelease() {
+        return new NameRelease(streams, ledgers, loop);
+    }
+
     /** Marks a live stream as deleted and frees its name, in one transaction. Completes with the marked metadata. */
-    Promise<StreamMetadata> add(Versioned<StreamMetadata> found) {
+    Promise<StreamMetadata> add(Versioned<StreamMetadata> found, NameRelease release) {
+        return release.prepare(found).thenCompose(prepared -> add(found));
+    }
+
+    private Promise<StreamMetadata> add(Versioned<StreamMetadata> found) {
         StreamMetadata marked = found.value().deleting();
         StreamName name = new StreamName(marked.name());
         TrashRecord.Builder trash = TrashRecord.newBuilder()
@@ -58,18 +72,20 @@ public final class StreamTrash {
      * @return a promise of the marked metadata, or of null if the partition has been purged
      */
     public Promise<@Nullable StreamMetadata> addPartition(StreamId id) {
+        NameRelease release = newRelease();
         return MetadataRetry.run(
                 loop,
                 "delete stream %s of a deleted topic".formatted(id),
                 Outcome.UNKNOWN,
-                () -> streams.readLinearizable(id, loop).thenCompose(this::addIfLive));
+                () -> streams.readLinearizable(id, loop).thenCompose(found -> addIfLive(found, release)));
     }
 
-    private Promise<@Nullable StreamMetadata> addIfLive(@Nullable Versioned<StreamMetadata> found) {
+    private Promise<@Nullable StreamMetadata> addIfLive(
+            @Nullable Versioned<StreamMetadata> found, NameRelease release) {
         if (found == null || found.value().state() == LifeState.DELETING) {
             return loop.completed(found == null ? null : found.value());
         }
-        return add(found).thenApply(marked -> {
+        return add(found, release).thenApply(marked -> {
             Deletions.LOG.info("deleted a partition of a deleted topic: stream={} id={}", marked.name(), marked.id());
             return marked;
         });

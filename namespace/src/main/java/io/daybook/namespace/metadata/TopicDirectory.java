@@ -9,6 +9,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
@@ -52,6 +53,7 @@ public final class TopicDirectory {
     private final Entropy entropy;
     private final Loop loop;
 
+    /** Creates the directory of a namespace without writers. */
     public TopicDirectory(
             MetaStore store,
             NamespaceLayout layout,
@@ -59,11 +61,23 @@ public final class TopicDirectory {
             TopicLookups lookups,
             Entropy entropy,
             Loop loop) {
+        this(store, layout, streams, lookups, null, entropy, loop);
+    }
+
+    /** @param ledgers fences the writers of a deleted topic */
+    public TopicDirectory(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamNodes streams,
+            TopicLookups lookups,
+            @Nullable LedgerClient ledgers,
+            Entropy entropy,
+            Loop loop) {
         this.store = store;
         this.layout = layout;
         this.streams = streams;
         this.lookups = lookups;
-        this.trash = new StreamTrash(store, layout, streams, loop);
+        this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.entropy = entropy;
         this.loop = loop;
     }
@@ -258,6 +272,7 @@ public final class TopicDirectory {
      * @return a promise of the marked metadata of the partitions, whose open ledgers the caller fences
      */
     public Promise<List<StreamMetadata>> delete(String name, StreamId id) {
+        NameRelease release = trash.newRelease();
         return change(
                         "delete topic '%s'".formatted(name),
                         () -> store.ensure(layout.trashDirectory(), loop)
@@ -270,7 +285,7 @@ public final class TopicDirectory {
                                     }
                                     return found.value().state() == LifeState.DELETING
                                             ? loop.completed(found.value())
-                                            : trash.add(found);
+                                            : trash.add(found, release);
                                 }))
                 .thenCompose(first -> {
                     Deletions.LOG.info("deleted a topic on request: stream={} id={}", name, id);

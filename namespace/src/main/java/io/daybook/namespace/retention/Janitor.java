@@ -12,11 +12,12 @@ import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -27,16 +28,20 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the background maintenance of a namespace in periodic rounds. A round maintains every stream, whichever process
- * owns it, purges deleted streams, and deletes orphaned ledgers if an audit is due. A failure for one stream is logged
- * and does not affect the others; the next round tries again.
+ * Runs the background maintenance of a namespace. It maintains streams, whichever process owns them, purges deleted
+ * streams, and deletes orphaned ledgers. A failure for one stream is logged, does not affect the others, and is retried.
  *
- * <p>A round over many streams takes minutes. A second, frequent task therefore maintains only the streams in the
+ * <p>Streams are maintained at the times of the {@link MaintenanceSchedule}, which follows their changes. A sweep over all
+ * streams builds that schedule after an election or a lost connection, and otherwise runs slowly, as a safety net. If the
+ * store does not report changes, every sweep runs at full speed. A frequent task maintains the streams in the
  * {@link TruncationQueue} and those whose writer seems dead.
  *
  * <p>Several processes may run a janitor, but only the winner of a {@link LeaderElection} starts any work. The election
@@ -61,6 +66,8 @@ public final class Janitor implements AutoCloseable {
 
     private final Loop loop;
     private final Pacer pacer;
+    private final PeriodicTask sweeps;
+    private final PeriodicTask dueWork;
     private final PeriodicTask rounds;
     private final TruncationQueue truncationQueue;
     private final PeriodicTask urgentWork;
@@ -68,7 +75,12 @@ public final class Janitor implements AutoCloseable {
     private final RewriteWorker worker;
     private final RestoreGuard restore;
 
-    private Deadline nextAudit;
+    private final PeriodicTask audits;
+    private @Nullable NamespaceEvents events;
+
+    // Whether changes may have been missed since the running or last sweep began.
+    private boolean scheduleIncomplete = true;
+
     private volatile long lastBackupSeconds;
 
     /**
@@ -89,19 +101,19 @@ public final class Janitor implements AutoCloseable {
         this.store = store;
         this.layout = layout;
         this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
-        this.trash = new StreamTrash(store, layout, streams, loop);
+        this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.orphans = new OrphanAudit(layout.root(), streams, ledgers, loop);
         this.auditInterval = config.auditInterval();
         this.loop = loop;
         this.pacer = new Pacer(loop);
-        this.nextAudit = Deadline.after(loop.clock(), auditInterval);
+        this.audits = new PeriodicTask(loop, "the audit of " + layout.root(), auditInterval, this::auditOrphans);
+        this.sweeps = new PeriodicTask(loop, "the sweep of " + layout.root(), interval, this::sweep);
+        Duration frequent = interval.compareTo(URGENT_INTERVAL_MAX) < 0 ? interval : URGENT_INTERVAL_MAX;
+        this.dueWork = new PeriodicTask(loop, "scheduled maintenance of " + layout.root(), frequent, this::runDueWork);
         this.rounds = new PeriodicTask(loop, "maintenance of " + layout.root(), interval, this::runRoundIfLeader);
         this.truncationQueue = new TruncationQueue(store, layout, loop);
-        this.urgentWork = new PeriodicTask(
-                loop,
-                "urgent maintenance of " + layout.root(),
-                interval.compareTo(URGENT_INTERVAL_MAX) < 0 ? interval : URGENT_INTERVAL_MAX,
-                this::runUrgentWork);
+        this.urgentWork =
+                new PeriodicTask(loop, "urgent maintenance of " + layout.root(), frequent, this::runUrgentWork);
         this.election = LeaderElection.singleNode(
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
         this.restore = new RestoreGuard(store);
@@ -122,8 +134,18 @@ public final class Janitor implements AutoCloseable {
      * @param rewriteRate how much the merging of segments may read per second
      */
     public void start(DataSize rewriteRate) {
-        worker.start(rewriteRate);
+        Async.on(loop, () -> {
+            if (isOpen()) {
+                events = new NamespaceEvents(store, layout, false, loop);
+                events.subscribe(new Changes());
+                worker.start(rewriteRate, events);
+            }
+            return loop.completed(null);
+        });
         election.start();
+        sweeps.start(Duration.ZERO);
+        dueWork.start(Duration.ZERO);
+        audits.start(auditInterval);
         rounds.start(Duration.ZERO);
         urgentWork.start(Duration.ZERO);
     }
@@ -139,6 +161,15 @@ public final class Janitor implements AutoCloseable {
         worker.close();
         rounds.close();
         urgentWork.close();
+        sweeps.close();
+        dueWork.close();
+        audits.close();
+        Async.on(loop, () -> {
+            if (events != null) {
+                events.close();
+            }
+            return loop.completed(null);
+        });
         maintenance.clock().close();
         election.close()
                 .onComplete(
@@ -151,7 +182,45 @@ public final class Janitor implements AutoCloseable {
         if (elected) {
             LOG.info("this process now maintains the streams of {}", layout.root());
             rounds.trigger();
+            rebuildSchedule();
+        } else {
+            maintenance.schedule().clear();
         }
+    }
+
+    private void rebuildSchedule() {
+        scheduleIncomplete = true;
+        sweeps.trigger();
+    }
+
+    private final class Changes implements MetadataCache.Listener {
+        @Override
+        public void onStreamChanged(StreamId id) {
+            if (election.isLeader()) {
+                maintenance.schedule().visitSoon(id);
+            }
+        }
+
+        @Override
+        public void onUnknownChanges() {
+            rebuildSchedule();
+        }
+    }
+
+    private boolean followsChanges() {
+        return events != null && events.isComplete();
+    }
+
+    private Promise<Void> runDueWork() {
+        if (!election.isLeader()) {
+            return loop.completed(null);
+        }
+        MaintenanceSchedule schedule = maintenance.schedule();
+        List<String> due = schedule.takeDue().stream().map(StreamId::toString).toList();
+        return forEachStream(due, "maintain", this::maintain)
+                .thenCompose(done -> schedule.hasOpenSegments()
+                        ? children(layout.instances()).thenAccept(live -> schedule.checkOwners(Set.copyOf(live)))
+                        : loop.completed(null));
     }
 
     private Promise<Void> runRoundIfLeader() {
@@ -185,46 +254,55 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> runRound() {
-        return listStreams()
-                .thenCompose(streams -> forEachStream(streams, "maintain", this::maintain))
-                .thenCompose(done -> children(layout.trashDirectory()))
+        return children(layout.trashDirectory())
                 .thenCompose(deleted -> deleted.isEmpty()
                         ? loop.<Void>completed(null)
                         : restore.unlessRestoring(() -> forEachStream(deleted, "purge", this::purge), loop))
-                .thenCompose(done -> readLastBackup())
-                .thenCompose(done -> auditOrphansIfDue());
+                .thenCompose(done -> readLastBackup());
     }
 
     // ---- the steps of a round
 
-    /** Lists the node names of all streams, which are their ids. */
-    private Promise<List<String>> listStreams() {
-        List<String> ids = new ArrayList<>();
+    /** Maintains every stream. A slow sweep gives way to one that rebuilds the schedule. */
+    private Promise<Void> sweep() {
+        if (!election.isLeader()) {
+            return loop.completed(null);
+        }
+        boolean slow = followsChanges() && !scheduleIncomplete;
+        scheduleIncomplete = false;
+        Pacer pace = new Pacer(loop, slow);
+        BooleanSupplier wanted = () -> isOpen() && election.isLeader() && !(slow && scheduleIncomplete);
         return children(layout.streams())
+                .whenComplete((buckets, failure) -> scheduleIncomplete |= failure != null && !slow)
                 .thenCompose(buckets -> Async.forEachWhile(
                         loop,
                         buckets,
                         1,
-                        this::isOpen,
+                        wanted,
                         bucket -> children(layout.streams() + "/" + bucket)
-                                .thenAccept(ids::addAll)
-                                .recoverWith(MetaException.class, failure -> {
+                                .recover(MetaException.class, failure -> {
                                     LOG.warn(
                                             "cannot list the streams in bucket {}, retrying in the next round: {}",
                                             bucket,
                                             failure.getMessage());
-                                    return loop.completed(null);
-                                })))
-                .thenApply(done -> ids);
+                                    scheduleIncomplete |= !slow;
+                                    return List.of();
+                                })
+                                .thenCompose(ids -> forEachStream(ids, "maintain", this::maintain, pace, wanted))));
+    }
+
+    private Promise<Void> forEachStream(List<String> ids, String verb, Function<StreamId, Promise<Void>> step) {
+        return forEachStream(ids, verb, step, pacer, this::isOpen);
     }
 
     /** Runs {@code step} for one stream after another. A malformed id or a failed step is logged and skipped. */
-    private Promise<Void> forEachStream(List<String> ids, String verb, Function<StreamId, Promise<Void>> step) {
+    private Promise<Void> forEachStream(
+            List<String> ids, String verb, Function<StreamId, Promise<Void>> step, Pacer pace, BooleanSupplier wanted) {
         return Async.forEachWhile(
                 loop,
                 ids,
                 1,
-                this::isOpen,
+                wanted,
                 id -> loop.<String>completed(id)
                         .thenApply(StreamId::parse)
                         .thenCompose(step)
@@ -236,7 +314,7 @@ public final class Janitor implements AutoCloseable {
                                     id);
                             return loop.completed(null);
                         })
-                        .thenCompose(done -> pacer.afterStep()));
+                        .thenCompose(done -> pace.afterStep()));
     }
 
     private Promise<Void> maintain(StreamId stream) {
@@ -282,20 +360,19 @@ public final class Janitor implements AutoCloseable {
     private Promise<Void> deleteMetadata(StreamId stream) {
         String cursors = layout.cursors(stream);
         return children(cursors)
-                .thenCompose(names -> Async.forEach(loop, names, 1, cursor -> delete(cursors + "/" + cursor)))
-                .thenCompose(done -> delete(cursors))
-                .thenCompose(done -> deleteWithPages(layout.stream(stream)))
-                .thenCompose(done -> delete(layout.trash(stream)))
+                .thenCompose(names -> Async.forEach(
+                        loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor))))
+                .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors)))
+                .thenCompose(done -> deleteWithPages(stream))
+                .thenCompose(done -> ignoreMissingNode(store.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)))
                 .thenRun(() -> Deletions.LOG.info(
                         "purged the metadata and cursors of a deleted stream from the trash stream={}", stream));
     }
 
-    private Promise<Void> auditOrphansIfDue() {
-        if (rounds.isClosed() || !nextAudit.expired(loop.clock())) {
-            return loop.completed(null);
-        }
-        nextAudit = Deadline.after(loop.clock(), auditInterval);
-        return restore.unlessRestoring(() -> orphans.audit(this::isOpen), loop);
+    private Promise<Void> auditOrphans() {
+        return election.isLeader()
+                ? restore.unlessRestoring(() -> orphans.audit(this::isOpen), loop)
+                : loop.completed(null);
     }
 
     private boolean isOpen() {
@@ -308,17 +385,22 @@ public final class Janitor implements AutoCloseable {
         return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
     }
 
-    private Promise<Void> delete(String path) {
-        return ignoreMissingNode(store.delete(path, MetaStore.ANY_VERSION, loop));
+    /** Does nothing without the trash node, because a restore in the middle of a purge can bring the stream back. */
+    private Promise<Void> deleteIfInTrash(StreamId stream, List<String> paths) {
+        List<Op> all = new ArrayList<>();
+        all.add(new Op.CheckVersion(layout.trash(stream), MetaStore.ANY_VERSION));
+        paths.forEach(path -> all.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
+        return ignoreMissingNode(store.multi(all, loop));
     }
 
     /** Deletes a stream's node and its pages atomically, because the node cannot be read without them. */
-    private Promise<Void> deleteWithPages(String path) {
+    private Promise<Void> deleteWithPages(StreamId stream) {
+        String path = layout.stream(stream);
         return children(path).thenCompose(pages -> {
-            List<Op> deletions = new ArrayList<>();
-            pages.forEach(page -> deletions.add(new Op.Delete(path + "/" + page, MetaStore.ANY_VERSION)));
-            deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION));
-            return ignoreMissingNode(store.multi(deletions, loop));
+            List<String> paths = new ArrayList<>();
+            pages.forEach(page -> paths.add(path + "/" + page));
+            paths.add(path);
+            return deleteIfInTrash(stream, paths);
         });
     }
 

@@ -35,7 +35,6 @@ final class OrphanAudit {
     private final LedgerClient ledgers;
     private final Loop loop;
     private final OpenOptions options;
-    private final Pacer pacer;
 
     /**
      * Creates the audit of one namespace.
@@ -48,7 +47,6 @@ final class OrphanAudit {
         this.ledgers = ledgers;
         this.loop = loop;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
-        this.pacer = new Pacer(loop);
     }
 
     /**
@@ -58,8 +56,10 @@ final class OrphanAudit {
      * @return a promise that fails if the ledgers cannot be listed
      */
     Promise<Void> audit(BooleanSupplier proceed) {
+        Pacer pacer = new Pacer(loop, true);
         return loop.adopt(ledgers.list())
-                .thenCompose(all -> Async.forEachWhile(loop, all, 1, proceed, this::auditLedger));
+                .thenCompose(all -> Async.forEachWhile(
+                        loop, all, 1, proceed, ledger -> auditLedger(ledger).thenCompose(done -> pacer.afterStep())));
     }
 
     private Promise<Void> auditLedger(LedgerId ledger) {
@@ -75,8 +75,7 @@ final class OrphanAudit {
                                 ledger);
                     }
                     return loop.completed(null);
-                })
-                .thenCompose(done -> pacer.afterStep());
+                });
     }
 
     /** Decides whether a ledger is an orphan. {@code creator} is null if it does not belong to this namespace. */

@@ -13,16 +13,31 @@ final class Pacer {
     private static final int BATCH_SIZE = 16;
     private static final Duration BATCH_DELAY = Duration.ofMillis(20);
 
+    /** About 20 steps per second. */
+    private static final Duration SLOW_BATCH_DELAY = Duration.ofMillis(800);
+
+    /** A slow scan starts at full speed, so that a small namespace is not affected. */
+    private static final int SLOW_BURST = 256;
+
     private final Loop loop;
+    private final boolean slow;
     private long steps;
 
     Pacer(Loop loop) {
+        this(loop, false);
+    }
+
+    /** @param slow whether the scan is only a safety net, and may take hours */
+    Pacer(Loop loop, boolean slow) {
+        this.slow = slow;
         this.loop = loop;
     }
 
     /** Counts a finished step. Completes when the next one may start. */
     Promise<Void> afterStep() {
         steps++;
-        return steps % BATCH_SIZE == 0 ? Async.delay(loop, BATCH_DELAY) : loop.completed(null);
+        return steps % BATCH_SIZE == 0
+                ? Async.delay(loop, slow && steps > SLOW_BURST ? SLOW_BATCH_DELAY : BATCH_DELAY)
+                : loop.completed(null);
     }
 }

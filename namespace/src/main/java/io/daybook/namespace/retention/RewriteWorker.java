@@ -13,6 +13,8 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.LeaderElection;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
@@ -48,8 +50,11 @@ import org.slf4j.LoggerFactory;
 final class RewriteWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RewriteWorker.class);
 
-    /** Merging is not urgent, and each round reads all streams. */
+    /** Merging is not urgent. */
     private static final int JANITOR_ROUNDS_PER_ROUND = 10;
+
+    /** Besides the streams that have changed, a round visits further buckets until it has seen this many streams. */
+    private static final int SWEPT_PER_ROUND = 1_000;
 
     private static final Duration POSTPONEMENT = Duration.ofHours(6);
     private static final int POSTPONED_LEDGERS_MAX = 100_000;
@@ -76,6 +81,9 @@ final class RewriteWorker implements AutoCloseable {
     /** The streams whose rewrite slot may still name this worker. Another worker may have their bucket by now. */
     private final Set<StreamId> unfinished = new LinkedHashSet<>();
 
+    private final DueStreams due;
+    private String sweptBucket = "";
+    private int swept;
     private volatile long bytesPerSecond = Janitor.REWRITE_RATE.bytes();
 
     /** @param clock the janitor's clock, which the caller closes */
@@ -100,6 +108,7 @@ final class RewriteWorker implements AutoCloseable {
         this.features = new NamespaceFeatures(store, layout, loop);
         this.restore = new RestoreGuard(store);
         this.pacer = new Pacer(loop);
+        this.due = new DueStreams(loop.clock());
         byte[] record = WorkerRecord.newBuilder()
                 .setAddress(address)
                 .addAllFeatures(StreamFeature.supported())
@@ -115,7 +124,16 @@ final class RewriteWorker implements AutoCloseable {
         return config.interval().multipliedBy(JANITOR_ROUNDS_PER_ROUND);
     }
 
-    void start(DataSize rate) {
+    void start(DataSize rate, NamespaceEvents events) {
+        events.subscribe(new MetadataCache.Listener() {
+            @Override
+            public void onStreamChanged(StreamId stream) {
+                Async.on(loop, () -> {
+                    visitLater(stream);
+                    return loop.completed(null);
+                });
+            }
+        });
         bytesPerSecond = rate.bytes();
         registration.start();
         rounds.start(Duration.ZERO);
@@ -130,6 +148,11 @@ final class RewriteWorker implements AutoCloseable {
                         done -> {},
                         failure -> LOG.debug(
                                 "cannot delete the node of a worker; it will expire with its session", failure));
+    }
+
+    /** A segment is merged only once it has been closed for this long. */
+    private void visitLater(StreamId stream) {
+        due.add(stream, config.fencedDeleteDelay());
     }
 
     private boolean isOpen() {
@@ -148,13 +171,33 @@ final class RewriteWorker implements AutoCloseable {
                 .thenCompose(permitted -> permitted
                         ? loop.<Void>adopt(clock.ready().thenRun(() -> {})).thenCompose(ready -> ownBuckets())
                         : loop.completed(List.<String>of()))
-                .thenCompose(buckets -> Async.forEachWhile(
-                        loop,
-                        buckets,
-                        1,
-                        this::isOpen,
-                        bucket -> children(layout.streams() + "/" + bucket)
-                                .thenCompose(ids -> Async.forEachWhile(loop, ids, 1, this::isOpen, this::visit))));
+                .thenCompose(buckets -> visitDue(Set.copyOf(buckets)).thenCompose(done -> sweep(buckets)));
+    }
+
+    private Promise<Void> visitDue(Set<String> buckets) {
+        List<String> streams = due.takeDue().stream()
+                .filter(stream -> buckets.contains(NamespaceLayout.bucket(stream)))
+                .map(StreamId::toString)
+                .toList();
+        return Async.forEachWhile(loop, streams, 1, this::isOpen, this::visit);
+    }
+
+    /** Continues after the bucket at which the last round has stopped. */
+    private Promise<Void> sweep(List<String> buckets) {
+        List<String> order = buckets.stream()
+                .sorted(Comparator.comparing(bucket -> bucket.compareTo(sweptBucket) <= 0))
+                .toList();
+        swept = 0;
+        return Async.forEachWhile(
+                loop,
+                order,
+                1,
+                () -> isOpen() && swept < SWEPT_PER_ROUND,
+                bucket -> children(layout.streams() + "/" + bucket).thenCompose(ids -> {
+                    sweptBucket = bucket;
+                    swept += ids.size();
+                    return Async.forEachWhile(loop, ids, 1, this::isOpen, this::visit);
+                }));
     }
 
     private Promise<List<String>> ownBuckets() {
@@ -199,6 +242,9 @@ final class RewriteWorker implements AutoCloseable {
         }
         List<SegmentInfo> run = MergePlan.choose(
                 stream, clock.earliestMillis() - config.fencedDeleteDelay().toMillis(), this::isPostponed);
+        if (!MergePlan.choose(stream, Long.MAX_VALUE, this::isPostponed).isEmpty()) {
+            visitLater(stream.id());
+        }
         if (run.isEmpty()
                 || !isOpen()
                 || stream.state() == LifeState.DELETING

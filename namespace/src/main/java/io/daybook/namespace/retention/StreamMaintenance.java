@@ -63,6 +63,7 @@ final class StreamMaintenance {
     private final SegmentTimes times;
     private final AbandonedSegments abandoned;
     private final LedgerCollector collector;
+    private final MaintenanceSchedule schedule;
 
     /**
      * The streams that are being maintained. A stream must not be maintained twice at the same time, because the second
@@ -96,6 +97,7 @@ final class StreamMaintenance {
         this.times = new SegmentTimes(clock, loop);
         this.abandoned = new AbandonedSegments(metaStore, layout, ledgers, config, clock, loop);
         this.collector = new LedgerCollector(store, ledgers, config, clock, loop);
+        this.schedule = new MaintenanceSchedule(config.interval(), clock);
     }
 
     /**
@@ -106,12 +108,14 @@ final class StreamMaintenance {
      */
     Promise<Boolean> maintain(StreamId stream) {
         if (!running.add(stream)) {
+            schedule.visitSoon(stream);
             return loop.completed(false);
         }
         return clock.ready()
                 .thenCompose(ready -> store.read(stream, loop))
                 .thenCompose(found -> {
                     if (found == null || found.value().state() == LifeState.DELETING) {
+                        schedule.onGone(stream);
                         abandoned.forget(stream);
                         return loop.completed(true);
                     }
@@ -122,8 +126,13 @@ final class StreamMaintenance {
                     running.remove(stream);
                     if (failure != null) {
                         abandoned.forget(stream);
+                        schedule.visitSoon(stream);
                     }
                 });
+    }
+
+    MaintenanceSchedule schedule() {
+        return schedule;
     }
 
     ClusterClock clock() {
@@ -147,6 +156,10 @@ final class StreamMaintenance {
                         attempt("set the append times of the segments", handle, latest, this::correctAppendTimes))
                 .thenCompose(latest -> attempt("apply the retention", handle, latest, this::applyRetention))
                 .thenCompose(latest -> attempt("free the last truncated segment", handle, latest, this::freeTruncated))
+                .thenApply(latest -> {
+                    schedule.onMaintained(latest);
+                    return latest;
+                })
                 .thenCompose(latest -> (latest.garbage().isEmpty()
                                 ? loop.completed(0)
                                 : restore.unlessRestoring(0, () -> collector.collectGarbage(latest), loop))
@@ -171,6 +184,7 @@ final class StreamMaintenance {
                             stream.name(),
                             failure.toString(),
                             stream.id());
+                    schedule.visitSoon(stream.id());
                     return loop.completed(stream);
                 });
     }
@@ -248,7 +262,7 @@ final class StreamMaintenance {
                 : loop.completed(stream);
     }
 
-    private static @Nullable SegmentInfo truncatedSegment(StreamMetadata stream) {
+    static @Nullable SegmentInfo truncatedSegment(StreamMetadata stream) {
         SegmentInfo last = stream.lastEnded();
         if (last == null) {
             return null;

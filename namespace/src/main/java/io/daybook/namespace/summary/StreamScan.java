@@ -22,7 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pass over all streams of a namespace, which selects the largest streams and the consumers with the most lag.
+ * One pass over all streams of a namespace, which selects the largest streams and the consumers with the most lag. It reads only the streams that may have changed.
  *
  * <p>A stream that cannot be read keeps its samples from the previous scan. Otherwise an outage of its bookies would
  * resolve the alerts about its consumers. If the Kafka consumer groups cannot be read, their last known offsets apply.
@@ -80,7 +80,8 @@ final class StreamScan {
 
     /** Runs the scan. Fails if the streams cannot be listed. */
     Promise<ScanResult> run() {
-        return scanAfter("")
+        return loop.<List<String>>adopt(namespace.cache().names())
+                .thenCompose(names -> scanFrom(names, 0))
                 .thenRun(this::keepSamplesOfFailedStreams)
                 .thenCompose(done -> addLagTimes())
                 .thenApply(timed -> new ScanResult(
@@ -93,14 +94,14 @@ final class StreamScan {
                         failed.size()));
     }
 
-    private Promise<Void> scanAfter(String after) {
+    private Promise<Void> scanFrom(List<String> names, int first) {
+        int end = Math.min(names.size(), first + PAGE_SIZE);
         return readGroups()
-                .thenCompose(read -> loop.<List<String>>adopt(namespace.list("", after, PAGE_SIZE)))
-                .thenCompose(names -> Async.forEachWhile(loop, names, PARALLELISM, wanted, this::scan)
-                        .thenRun(this::applyLimits)
-                        .thenCompose(done -> names.size() < PAGE_SIZE || !wanted.getAsBoolean()
-                                ? loop.completed(null)
-                                : scanAfter(names.get(PAGE_SIZE - 1))));
+                .thenCompose(
+                        read -> Async.forEachWhile(loop, names.subList(first, end), PARALLELISM, wanted, this::scan))
+                .thenRun(this::applyLimits)
+                .thenCompose(done ->
+                        end == names.size() || !wanted.getAsBoolean() ? loop.completed(null) : scanFrom(names, end));
     }
 
     /** Runs before each page of streams, because offsets that are older than the tails overstate the lag. */
@@ -117,9 +118,9 @@ final class StreamScan {
     }
 
     private Promise<Void> scan(String name) {
-        return loop.<LogStream>adopt(namespace.open(name))
-                .thenCompose(stream -> loop.<StreamSummary>adopt(StreamSummary.of(stream, groups, loop.clock()))
-                        .thenAccept(summary -> add(stream, summary)))
+        return loop.<StreamSummary>adopt(StreamSummary.cached(namespace.cache(), name, groups, loop.clock()))
+                .thenAccept(summary ->
+                        add(namespace.cache().stream(name, summary.info().id()), summary))
                 .recover(StreamException.class, failure -> {
                     onFailure(name, failure);
                     return null;

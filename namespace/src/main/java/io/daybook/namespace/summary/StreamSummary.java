@@ -1,7 +1,10 @@
 package io.daybook.namespace.summary;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.stream.CursorInfo;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -57,15 +60,33 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
         long startMillis = clock.millis();
         // The cursors are read first, so that the tail is at least as recent as their offsets.
         return Futures.own(stream.cursors()
-                .thenCompose(cursors -> stream.describe()
-                        .thenApply(info -> new StreamSummary(
-                                info,
-                                cursors.stream()
-                                        .map(cursor -> CursorLag.of(cursor, info, startMillis))
-                                        .toList(),
-                                groups.offsetsIn(info.id(), stream.name()).stream()
-                                        .map(committed -> GroupLag.of(committed, info))
-                                        .toList()))));
+                .thenCompose(cursors ->
+                        stream.describe().thenApply(info -> of(stream.name(), info, cursors, groups, startMillis))));
+    }
+
+    private static StreamSummary of(
+            String name, StreamInfo info, List<CursorInfo> cursors, ConsumerGroups groups, long nowMillis) {
+        return new StreamSummary(
+                info,
+                cursors.stream()
+                        .map(cursor -> CursorLag.of(cursor, info, nowMillis))
+                        .toList(),
+                groups.offsetsIn(info.id(), name).stream()
+                        .map(committed -> GroupLag.of(committed, info))
+                        .toList());
+    }
+
+    /**
+     * Returns the summary of a stream from a proxy's cache. Its info has no owner, and no real segments.
+     *
+     * @hidden
+     */
+    @Internal
+    public static CompletableFuture<StreamSummary> cached(
+            MetadataCache cache, String name, ConsumerGroups groups, Clock clock) {
+        long startMillis = clock.millis();
+        return cache.figures(name)
+                .thenApply(figures -> of(name, figures.info(), figures.cursors(), groups, startMillis));
     }
 
     /**

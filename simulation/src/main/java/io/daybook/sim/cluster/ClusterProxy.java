@@ -36,11 +36,13 @@ final class ClusterProxy {
     private final SimCluster cluster;
     private final SimNode node;
     private final SimRandom random;
+    private final boolean keepsStreams;
     private @Nullable OwnedStreams streams;
     private @Nullable StreamService service;
     private int generation;
 
-    ClusterProxy(SimCluster cluster, SimNode node) {
+    ClusterProxy(SimCluster cluster, SimNode node, boolean keepsStreams) {
+        this.keepsStreams = keepsStreams;
         this.cluster = cluster;
         this.node = node;
         this.random = node.world().random("proxy " + node.name());
@@ -103,7 +105,7 @@ final class ClusterProxy {
         service = null;
         int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
-            Duration idleRelease = random.below(4) == 0 ? Duration.ofSeconds(1) : Duration.ofDays(1);
+            Duration idleRelease = random.below(4) == 0 && !keepsStreams ? Duration.ofSeconds(1) : Duration.ofDays(1);
             OtherProxies links = new SimProxyLinks(
                     node.world(),
                     random,

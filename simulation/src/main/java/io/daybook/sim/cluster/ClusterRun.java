@@ -49,6 +49,7 @@ final class ClusterRun {
     private final StorageChecks storage;
     private final SortedMap<String, Importer> importers = new TreeMap<>();
     private final StreamChecks streams;
+    private final NamePoller poller;
 
     /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
@@ -68,6 +69,7 @@ final class ClusterRun {
         this.restoresFiles = restoreStep >= 0 && random.below(4) == 0;
         this.faults = new ClusterFaults(cluster, !restoresFiles);
         this.storage = new StorageChecks(cluster);
+        this.poller = new NamePoller(cluster, catalog);
         this.streams = new StreamChecks(cluster, catalog, "checker");
     }
 
@@ -125,18 +127,28 @@ final class ClusterRun {
     private void step(Duration pauseMax) {
         String name = anyName();
         if (random.flip()) {
+            poller.maybeDelayWatches();
             command(name);
         } else {
             faults.injectFault();
         }
+        pollNames();
         importer(random.flip() ? name : anyName()).append((int) random.magnitude(1, 30));
         if (cluster.isBulk() && random.below(3) == 0) {
             appendInBulk(name);
         }
         world.runFor(Duration.ofNanos(random.magnitude(10_000_000, pauseMax.toNanos())));
         streams.sampleHeads();
+        pollNames();
         if (restored != null) {
             restored.checkIds(faults.victim());
+        }
+    }
+
+    /** Restored files take names and offsets back without fencing anything, which is why the procedure stops the proxies. */
+    private void pollNames() {
+        if (restored == null) {
+            Catalog.NAMES.forEach(poller::poll);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.daybook.sim.cluster;
 
-import io.daybook.sim.SimNode;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.ledger.LedgerId;
@@ -8,6 +7,7 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.StreamName;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;

@@ -74,6 +74,11 @@ final class SimCluster {
 
     /** Starts a cluster whose clients and proxies have {@code clientLoops} loops each. */
     SimCluster(SimWorld world, int clientLoops) {
+        this(world, clientLoops, false);
+    }
+
+    /** @param keepsStreams whether no proxy releases idle streams; otherwise some do after a second */
+    SimCluster(SimWorld world, int clientLoops, boolean keepsStreams) {
         this.world = world;
         this.clientLoops = clientLoops;
         SimRandom random = world.random("cluster");
@@ -96,7 +101,7 @@ final class SimCluster {
         }
         bookies.forEach(ClusterBookie::start);
         for (int i = 1; i <= PROXIES; i++) {
-            proxies.add(new ClusterProxy(this, newNode("http://p" + i)));
+            proxies.add(new ClusterProxy(this, newNode("http://p" + i), keepsStreams));
         }
         proxies.forEach(ClusterProxy::start);
         world.runFor(Duration.ofSeconds(2));

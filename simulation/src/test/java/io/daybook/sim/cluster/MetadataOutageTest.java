@@ -2,11 +2,10 @@ package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.ledger.metadata.identity.OperatorCommandStore;
-import java.util.Comparator;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -17,6 +16,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -76,7 +76,8 @@ class MetadataOutageTest {
     void replacesAFailedBookieThatReturnsReadOnlyToAnIdleWriter() {
         world.await(namespace.create("s"));
         append(world.await(namespace.openWriter("s")));
-        List<BookieId> ensemble = cluster.ledgers().values().iterator().next().lastFragment().bookies();
+        List<BookieId> ensemble =
+                cluster.ledgers().values().iterator().next().lastFragment().bookies();
         BookieId leaving = ensemble.get(0);
         SimNode operator = cluster.newNode("operator");
         List<ClusterBookie> stopped = cluster.bookies().stream()
@@ -95,7 +96,8 @@ class MetadataOutageTest {
         assertThat(cluster.ledgers().values())
                 .filteredOn(ledger -> !ledger.closed())
                 .isNotEmpty()
-                .allSatisfy(ledger -> assertThat(ledger.lastFragment().bookies()).doesNotContain(leaving));
+                .allSatisfy(
+                        ledger -> assertThat(ledger.lastFragment().bookies()).doesNotContain(leaving));
     }
 
     private void append(StreamWriter writer) {

@@ -2,8 +2,6 @@ package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.ledger.OpenOptions;
-import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
@@ -12,7 +10,9 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceLayout;
@@ -249,15 +249,18 @@ class RestoreTest {
         outdated.lastFragment().bookies().forEach(bookie -> world.network().cutBoth("application", bookie.value()));
         append(writer, 5, 10);
         SimCluster.Client recovering = world.await(cluster.connect(cluster.newNode("recovering")));
-        LedgerMetadata closed = world.await(recovering.ledgers().openAndRecover(id, OpenOptions.DEFAULT)).metadata();
+        LedgerMetadata closed = world.await(recovering.ledgers().openAndRecover(id, OpenOptions.DEFAULT))
+                .metadata();
 
         loss.run();
         world.network().healAll();
-        world.await(recovering.store().cas(
-                cluster.layout().root() + cluster.layout().tree().path(id),
-                LedgerMetadataFormat.encode(closed.withFragments(outdated.fragments())),
-                MetaStore.ANY_VERSION,
-                recovering.loop()));
+        world.await(recovering
+                .store()
+                .cas(
+                        cluster.layout().root() + cluster.layout().tree().path(id),
+                        LedgerMetadataFormat.encode(closed.withFragments(outdated.fragments())),
+                        MetaStore.ANY_VERSION,
+                        recovering.loop()));
         reconcile();
 
         writeSegment(10, 11);

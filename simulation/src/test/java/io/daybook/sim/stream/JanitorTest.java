@@ -86,12 +86,15 @@ final class JanitorTest {
         AtomicBoolean parentDeleted = new AtomicBoolean();
         world.janitor(store -> new ForwardingMetaStore(store) {
             @Override
-            public Promise<Void> delete(String path, int version, Loop loop) {
+            public Promise<Void> multi(List<MetaStore.Op> operations, Loop loop) {
+                String path = operations.isEmpty()
+                        ? ""
+                        : operations.get(operations.size() - 1).path();
                 if (path.equals(layout.cursors(stream))) {
                     parentDeleted.set(true);
                 }
                 boolean isCursor = path.startsWith(layout.cursors(stream) + "/");
-                return isCursor && failing.get() ? unavailable(loop) : super.delete(path, version, loop);
+                return isCursor && failing.get() ? unavailable(loop) : super.multi(operations, loop);
             }
         });
 
@@ -102,6 +105,26 @@ final class JanitorTest {
         failing.set(false);
         world.sim.runFor(LONGER_THAN_ALL_DELAYS);
         assertThat(trash()).isEmpty();
+    }
+
+    @Test
+    void stopsAPurgeWhoseTrashNodeIsGoneAsAfterARestore() {
+        StreamId stream = deletedStream();
+        world.janitor(store -> new ForwardingMetaStore(store) {
+            @Override
+            public Promise<@Nullable List<String>> children(String path, Loop loop) {
+                return path.equals(layout.cursors(stream))
+                        ? delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
+                                .thenCompose(gone -> super.children(path, loop))
+                        : super.children(path, loop);
+            }
+        });
+
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
+
+        assertThat(trash()).isEmpty();
+        assertThat(world.sim.metadata().node(layout.stream(stream))).isNotNull();
+        assertThat(world.sim.metadata().children(layout.cursors(stream))).isNotEmpty();
     }
 
     @Test

@@ -116,14 +116,17 @@ class ReusedNamesTest {
 
     @Test
     void rejectsAppendByNameWhileNamesAreUnreadable() {
-        world.unreadable = "/s";
+        world.await(otherProcess.create("unowned/s"));
+        world.unreadable = "s";
 
-        assertThatThrownBy(() -> append(Target.named("s"), "a", AppendOptions.DEFAULT))
+        assertThatThrownBy(() -> append(Target.named("unowned/s"), "a", AppendOptions.DEFAULT))
                 .isInstanceOfSatisfying(
                         StreamException.Unavailable.class,
                         failure -> assertThat(failure.outcome()).isEqualTo(StreamException.Outcome.NOT_APPLIED));
-        assertThat(append(new Target("s", id, ""), "b", AppendOptions.DEFAULT).firstOffset())
+        assertThat(append(Target.named("s"), "a", AppendOptions.DEFAULT).firstOffset())
                 .isEqualTo(1);
+        assertThat(append(new Target("s", id, ""), "b", AppendOptions.DEFAULT).firstOffset())
+                .isEqualTo(2);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.daybook.stream.metadata;
 
 import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
@@ -89,6 +90,21 @@ public final class StreamMetadataHandle {
     /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */
     public MetaStore.Watch watch(Runnable changed) {
         return store.watch(stream, changed, loop);
+    }
+
+    /** See {@link StreamMetadataStore#eventEpoch}. */
+    public long eventEpoch() {
+        return store.eventEpoch(stream);
+    }
+
+    /** See {@link StreamMetadataStore#awaitEvents}. */
+    public Promise<Long> awaitEvents(Duration ageMax) {
+        return loop.adopt(store.awaitEvents(ageMax, IsolatedLoop.unwrap(loop)));
+    }
+
+    /** See {@link StreamMetadataStore#sessionId}. */
+    public long sessionId() {
+        return store.sessionId();
     }
 
     /**

@@ -6,6 +6,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamId;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,19 @@ public interface StreamMetadataStore {
      */
     default long sessionId() {
         return 0;
+    }
+
+    /** Returns the {@link MetaStore#eventEpoch} of a stream's metadata. */
+    default long eventEpoch(StreamId stream) {
+        return MetaStore.NO_EVENTS;
+    }
+
+    /**
+     * Completes with a time on the loop's clock, at most {@code ageMax} before the call, such that all earlier changes have
+     * been reported to the watches on this loop. That holds only within one {@link #eventEpoch}. Callers share the request.
+     */
+    default Promise<Long> awaitEvents(Duration ageMax, Loop loop) {
+        return loop.failed(new MetaException(MetaException.Kind.REFUSED, "this store does not order its events"));
     }
 
     /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */

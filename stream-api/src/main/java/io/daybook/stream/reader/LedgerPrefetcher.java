@@ -1,10 +1,7 @@
 package io.daybook.stream.reader;
 
-import io.daybook.base.exec.Loop;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.util.concurrent.CompletableFuture;
@@ -17,14 +14,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the reader's loop.
  */
 final class LedgerPrefetcher {
-    private final LedgerClient ledgers;
-    private final OpenOptions options;
+    private final LedgerOpener ledgers;
     private @Nullable LedgerId ledger;
     private @Nullable CompletableFuture<LedgerReader> opened;
 
-    LedgerPrefetcher(LedgerClient ledgers, Loop loop) {
+    LedgerPrefetcher(LedgerOpener ledgers) {
         this.ledgers = ledgers;
-        this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
     /** Closes the prefetched ledger if {@code metadata} no longer lists it. */
@@ -41,7 +36,7 @@ final class LedgerPrefetcher {
         for (SegmentInfo segment : metadata.unended()) {
             if (segment.state() == SegmentInfo.State.NEXT && ledger == null) {
                 ledger = segment.ledger();
-                opened = ledgers.open(segment.ledger(), options);
+                opened = ledgers.open(segment.ledger());
             }
         }
     }
@@ -50,7 +45,7 @@ final class LedgerPrefetcher {
     CompletableFuture<LedgerReader> open(LedgerId wanted) {
         CompletableFuture<LedgerReader> prefetched = opened;
         if (prefetched == null || !wanted.equals(ledger) || prefetched.isCompletedExceptionally()) {
-            return ledgers.open(wanted, options);
+            return ledgers.open(wanted);
         }
         opened = null;
         ledger = null;

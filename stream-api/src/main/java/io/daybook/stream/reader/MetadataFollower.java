@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a reader's copy of the stream's metadata up to date. The metadata is reread when its watch fires, on request,
- * and periodically while the reader has no segment to read. At most one read is in flight; a request during a read
+ * and periodically while the reader has no segment to read, unless the store orders its events. At most one read is in flight; a request during a read
  * causes one more read afterwards.
  *
  * <p>Thread safety: confined to the reader's loop.
@@ -29,6 +29,7 @@ final class MetadataFollower {
     private boolean readAgain;
     // Whether a delayed reload is scheduled.
     private boolean reloadScheduled;
+    private boolean lastReadFailed;
     private boolean closed;
 
     MetadataFollower(
@@ -52,10 +53,23 @@ final class MetadataFollower {
         void onReadFailure(@Nullable Throwable failure);
     }
 
-    void start() {
+    /** @param current false if the metadata may have changed before this call */
+    void start(boolean current) {
         watch = metadataHandle.watch(this::reload);
-        // The metadata may have changed before the watch was registered.
-        reload();
+        if (!current) {
+            reload();
+        }
+    }
+
+    /** Rereads the metadata, unless the watch can be relied on. */
+    void poll() {
+        if (needsPolling()) {
+            reload();
+        }
+    }
+
+    private boolean needsPolling() {
+        return lastReadFailed || metadataHandle.eventEpoch() == MetaStore.NO_EVENTS;
     }
 
     /** Returns the most recently read metadata. */
@@ -75,6 +89,7 @@ final class MetadataFollower {
         reading = true;
         Futures.whenDone(metadataHandle.read(Deadline.after(loop.clock(), timeout)), loop, (newer, failure) -> {
             reading = false;
+            lastReadFailed = newer == null;
             if (closed) {
                 return;
             }
@@ -91,7 +106,7 @@ final class MetadataFollower {
         });
     }
 
-    /** Rereads the metadata after {@code delay}, if {@code stillNeeded} is still true then. */
+    /** Polls after {@code delay}, if {@code stillNeeded} is still true then. */
     void reloadLater(Duration delay, BooleanSupplier stillNeeded) {
         if (reloadScheduled) {
             return;
@@ -100,7 +115,7 @@ final class MetadataFollower {
         loop.schedule(delay.toNanos(), () -> {
             reloadScheduled = false;
             if (stillNeeded.getAsBoolean()) {
-                reload();
+                poll();
             }
         });
     }

@@ -7,6 +7,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.MetricsByLoop;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.Gap;
@@ -25,6 +26,8 @@ import io.daybook.stream.reader.TailQuery.Tail;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -110,14 +113,15 @@ public final class StreamReaders {
         return found;
     }
 
-    private CompletableFuture<Tail> queryTail(StreamId stream, StreamMetadataHandle metadataHandle, Loop loop) {
-        return queryTail(stream, metadataHandle, loop, false);
+    /** Raises a tail to the last append that this process has acknowledged. */
+    Tail withOwnAppends(Tail tail) {
+        return tail.atLeast(knownTail.applyAsLong(tail.metadata().id()));
     }
 
     private CompletableFuture<Tail> queryTail(
             StreamId stream, StreamMetadataHandle metadataHandle, Loop loop, boolean skipsDeleted) {
         return TailQuery.run(metadataHandle, ledgers, loop, TIMEOUT, skipsDeleted)
-                .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
+                .thenApply(this::withOwnAppends);
     }
 
     /** Opens a reader at {@code start} with {@link ReaderOptions#DEFAULT}. */
@@ -130,14 +134,60 @@ public final class StreamReaders {
      * another stream. If the caller cancels the promise, the reader is closed.
      */
     public Promise<StreamReader> open(StreamId stream, StartPosition start, ReaderOptions options) {
-        Objects.requireNonNull(start.kind(), "a start position needs a kind");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
+        return open(fromStore(stream, loop), start, options, loop);
+    }
+
+    /** Opens a reader of a cached stream, whose state was {@code snapshot} a moment ago. Must be called on the stream's loop. */
+    Promise<StreamReader> open(CachedStream cached, Tail snapshot, StartPosition start, ReaderOptions options) {
+        IsolatedLoop loop = new IsolatedLoop(loops.of(cached.id().value()));
+        StreamMetadataHandle handle = new StreamMetadataHandle(cached.storeForReader(), cached.id(), loop);
+        // The watch keeps the stream in the cache until the reader has its own.
+        MetaStore.Watch pin = handle.watch(() -> {});
+        Source source = new Source(
+                cached.id(),
+                handle,
+                cached.ledgers(),
+                () -> loop.completed(snapshot.metadata()),
+                () -> loop.completed(snapshot),
+                cached::isCurrent);
+        Promise<StreamReader> opened = open(source, start, options, loop);
+        opened.whenComplete((reader, failure) -> loop.run(pin::close));
+        return opened;
+    }
+
+    /**
+     * Where the state of a stream comes from while a position is resolved and a reader is opened.
+     *
+     * @param isCurrent tells whether a watch of {@code handle} would report every change after the given metadata
+     */
+    private record Source(
+            StreamId stream,
+            StreamMetadataHandle handle,
+            LedgerOpener ledgers,
+            Supplier<Promise<StreamMetadata>> metadata,
+            Supplier<CompletableFuture<Tail>> tail,
+            Predicate<StreamMetadata> isCurrent) {}
+
+    private Source fromStore(StreamId stream, Loop loop) {
+        StreamMetadataHandle handle = new StreamMetadataHandle(store, stream, loop);
+        return new Source(
+                stream,
+                handle,
+                LedgerOpener.of(ledgers, loop),
+                () -> handle.read(Deadline.after(loop.clock(), TIMEOUT)),
+                () -> queryTail(stream, handle, loop, false),
+                metadata -> false);
+    }
+
+    private Promise<StreamReader> open(Source source, StartPosition start, ReaderOptions options, IsolatedLoop loop) {
+        Objects.requireNonNull(start.kind(), "a start position needs a kind");
+        StreamId stream = source.stream();
         Promise<StreamReader> opened = loop.promise();
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
-        StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
-        loop.execute(() -> Futures.whenDone(
-                resolveOffset(stream, start, skipsTruncated, metadataHandle, loop), loop, (position, failure) -> {
+        loop.execute(() ->
+                Futures.whenDone(resolveOffset(source, start, skipsTruncated, loop), loop, (position, failure) -> {
                     if (position == null) {
                         complete(opened, null, failure);
                         return;
@@ -148,9 +198,9 @@ public final class StreamReaders {
                             start.token(),
                             config,
                             options,
-                            metadataHandle,
+                            source.handle(),
                             position.metadata(),
-                            ledgers,
+                            source.ledgers(),
                             loop,
                             metrics.of(loops.of(stream.value())),
                             memory.newReader(),
@@ -160,7 +210,7 @@ public final class StreamReaders {
                         reader.onInternalError(error);
                         opened.completeExceptionally(error);
                     });
-                    reader.start();
+                    reader.start(source.isCurrent().test(position.metadata()));
                     if (!opened.complete(reader)) {
                         // The caller has cancelled, and will never close the reader.
                         reader.close();
@@ -177,9 +227,8 @@ public final class StreamReaders {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Long> resolved = loop.promise();
         loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
-        StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
-                resolveOffset(stream, start, true, metadataHandle, loop),
+                resolveOffset(fromStore(stream, loop), start, true, loop),
                 loop,
                 (position, failure) -> complete(resolved, position == null ? null : position.offset(), failure)));
         return resolved;
@@ -195,11 +244,8 @@ public final class StreamReaders {
     private record ResolvedOffset(StreamMetadata metadata, long offset) {}
 
     private Promise<ResolvedOffset> resolveOffset(
-            StreamId stream,
-            StartPosition start,
-            boolean skipsTruncated,
-            StreamMetadataHandle metadataHandle,
-            Loop loop) {
+            Source source, StartPosition start, boolean skipsTruncated, Loop loop) {
+        StreamId stream = source.stream();
         Promise<ResolvedOffset> found = loop.promise();
         PositionToken token = start.token();
         if (token != null && !token.stream().equals(stream)) {
@@ -207,14 +253,14 @@ public final class StreamReaders {
                     "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream)));
             return found;
         }
-        Futures.whenDone(metadataHandle.read(Deadline.after(loop.clock(), TIMEOUT)), loop, (metadata, failure) -> {
+        Futures.whenDone(source.metadata().get(), loop, (metadata, failure) -> {
             if (metadata == null) {
                 complete(found, null, failure);
             } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
                 found.completeExceptionally(new StreamException.Deleted(
                         Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
             } else {
-                resolveOffset(start, skipsTruncated, metadata, metadataHandle, loop, found);
+                resolveOffset(start, skipsTruncated, metadata, source, loop, found);
             }
         });
         return found;
@@ -224,7 +270,7 @@ public final class StreamReaders {
             StartPosition start,
             boolean skipsTruncated,
             StreamMetadata metadata,
-            StreamMetadataHandle metadataHandle,
+            Source source,
             Loop loop,
             Promise<ResolvedOffset> found) {
         long value = start.value();
@@ -232,7 +278,7 @@ public final class StreamReaders {
             case HEAD -> found.complete(new ResolvedOffset(metadata, metadata.head()));
             case TIME, TXID, EVENT_TIME -> {
                 Futures.whenDone(
-                        TimeOrTxidSearch.find(metadata, start, ledgers, loop),
+                        TimeOrTxidSearch.find(metadata, start, source.ledgers(), loop),
                         loop,
                         (offset, failure) ->
                                 complete(found, offset == null ? null : new ResolvedOffset(metadata, offset), failure));
@@ -246,14 +292,14 @@ public final class StreamReaders {
                 } else if (value <= metadata.endOfEnded()) {
                     found.complete(new ResolvedOffset(metadata, value));
                 } else {
-                    resolveAgainstTail(metadata, metadataHandle, loop, found, tail -> value);
+                    resolveAgainstTail(metadata, source, loop, found, tail -> value);
                 }
             }
-            case TAIL -> resolveAgainstTail(metadata, metadataHandle, loop, found, Tail::offset);
+            case TAIL -> resolveAgainstTail(metadata, source, loop, found, Tail::offset);
             case LAST ->
                 resolveAgainstTail(
                         metadata,
-                        metadataHandle,
+                        source,
                         loop,
                         found,
                         tail -> Math.max(tail.metadata().head(), tail.offset() - value));
@@ -269,11 +315,11 @@ public final class StreamReaders {
     /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
     private void resolveAgainstTail(
             StreamMetadata metadata,
-            StreamMetadataHandle metadataHandle,
+            Source source,
             Loop loop,
             Promise<ResolvedOffset> found,
             ToLongFunction<Tail> choice) {
-        Futures.whenDone(queryTail(metadata.id(), metadataHandle, loop), loop, (tail, failure) -> {
+        Futures.whenDone(source.tail().get(), loop, (tail, failure) -> {
             if (tail == null) {
                 complete(found, null, failure);
                 return;

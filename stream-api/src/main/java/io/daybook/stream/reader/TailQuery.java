@@ -70,6 +70,15 @@ public final class TailQuery {
      */
     public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes, OptionalLong lastTxid) {
 
+        /** Creates the result for the last record that was found. The bookies that responded may know less than those that confirmed a truncation. */
+        static Tail of(StreamMetadata metadata, long end, long lastTxid, Map<Long, Long> openBytes) {
+            return new Tail(
+                    metadata,
+                    Math.max(end, metadata.head()),
+                    openBytes,
+                    end > metadata.config().initialOffset() ? OptionalLong.of(lastTxid) : OptionalLong.empty());
+        }
+
         /** Returns the stored size of a segment. The metadata has that size only after the segment has ended. */
         public long bytes(SegmentInfo segment) {
             return segment.endOffset() >= 0 ? segment.bytes() : openBytes.getOrDefault(segment.seq(), 0L);
@@ -119,12 +128,7 @@ public final class TailQuery {
 
     private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
         if (openSegments.isEmpty()) {
-            // The bookies that answered may know less than those that confirmed a truncation.
-            result.complete(new Tail(
-                    metadata,
-                    Math.max(end, metadata.head()),
-                    openBytes,
-                    end > metadata.config().initialOffset() ? OptionalLong.of(lastTxid) : OptionalLong.empty()));
+            result.complete(Tail.of(metadata, end, lastTxid, openBytes));
             return;
         }
         SegmentInfo segment = openSegments.get(0);

@@ -4,7 +4,6 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.Gap;
 import io.daybook.stream.PositionToken;
@@ -96,7 +95,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             ReaderOptions options,
             StreamMetadataHandle metadataHandle,
             StreamMetadata metadata,
-            LedgerClient ledgers,
+            LedgerOpener ledgers,
             Loop loop,
             ReaderMetrics metrics,
             ReaderAccount account,
@@ -106,7 +105,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.hint = hint;
         this.config = config;
         this.options = options;
-        this.prefetcher = new LedgerPrefetcher(ledgers, loop);
+        this.prefetcher = new LedgerPrefetcher(ledgers);
         this.loop = loop;
         this.metrics = metrics;
         this.seenTails = seenTails;
@@ -138,10 +137,14 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
     }
 
-    /** Starts reading. Must be called once, on the loop. */
-    void start() {
+    /**
+     * Starts reading. Must be called once, on the loop.
+     *
+     * @param current whether the watch will report every change after the reader's metadata
+     */
+    void start(boolean current) {
         metrics.readers.add(1);
-        follower.start();
+        follower.start(current);
         advance();
         scheduleStallCheck();
     }
@@ -472,7 +475,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         advance();
         if (currentSegment == null) {
             // The next segment may already be listed.
-            follower.reload();
+            follower.poll();
         }
     }
 
@@ -607,7 +610,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         if (!stuck || cursor == null || readAhead.isPaused()) {
             return;
         }
-        follower.reload();
+        follower.poll();
         Futures.whenDone(cursor.hasUnreadEntries(), loop, (hasUnread, failed) -> {
             if (closed || readAhead.cursor() != cursor || readAhead.position() != position) {
                 return;

@@ -3,10 +3,8 @@ package io.daybook.stream.reader;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
@@ -33,11 +31,11 @@ final class TimeOrTxidSearch {
     private final StreamMetadata metadata;
     private final Kind kind;
     private final long value;
-    private final LedgerClient ledgers;
+    private final LedgerOpener ledgers;
     private final Loop loop;
     private final Promise<Long> result;
 
-    private TimeOrTxidSearch(StreamMetadata metadata, StartPosition position, LedgerClient ledgers, Loop loop) {
+    private TimeOrTxidSearch(StreamMetadata metadata, StartPosition position, LedgerOpener ledgers, Loop loop) {
         this.metadata = metadata;
         // In a stream without event times, every record counts with its timestamp.
         this.kind = position.kind() == Kind.EVENT_TIME && !metadata.config().eventTimes() ? Kind.TIME : position.kind();
@@ -53,7 +51,7 @@ final class TimeOrTxidSearch {
      *
      * @param position a position of kind TIME, TXID or EVENT_TIME
      */
-    static Promise<Long> find(StreamMetadata metadata, StartPosition position, LedgerClient ledgers, Loop loop) {
+    static Promise<Long> find(StreamMetadata metadata, StartPosition position, LedgerOpener ledgers, Loop loop) {
         TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, position, ledgers, loop);
         List<SegmentInfo> segments = metadata.segments();
         int from = 0;
@@ -95,32 +93,31 @@ final class TimeOrTxidSearch {
             complete(segment.startOffset());
             return;
         }
-        Futures.whenDone(
-                ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)), loop, (reader, failure) -> {
-                    if (reader == null) {
-                        fail(failure);
-                        return;
-                    }
-                    long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
-                    binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
-                        if (entry == null) {
-                            // No record in this segment matches.
-                            reader.close();
-                            searchSegments(segments.subList(1, segments.size()), segmentEnd);
-                        } else if (kind == Kind.EVENT_TIME) {
-                            scanEventTimes(segments, reader, entry, last, segmentEnd);
+        Futures.whenDone(ledgers.open(segment.ledger()), loop, (reader, failure) -> {
+            if (reader == null) {
+                fail(failure);
+                return;
+            }
+            long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
+            binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
+                if (entry == null) {
+                    // No record in this segment matches.
+                    reader.close();
+                    searchSegments(segments.subList(1, segments.size()), segmentEnd);
+                } else if (kind == Kind.EVENT_TIME) {
+                    scanEventTimes(segments, reader, entry, last, segmentEnd);
+                } else {
+                    Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
+                        reader.close();
+                        if (offset == null) {
+                            fail(scanFailure);
                         } else {
-                            Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
-                                reader.close();
-                                if (offset == null) {
-                                    fail(scanFailure);
-                                } else {
-                                    complete(offset);
-                                }
-                            });
+                            complete(offset);
                         }
                     });
-                });
+                }
+            });
+        });
     }
 
     /** Scans the entries {@code first} to {@code last} of the first segment, and then searches the other segments. */

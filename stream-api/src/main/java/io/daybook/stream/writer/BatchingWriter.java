@@ -17,6 +17,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;
@@ -232,6 +233,17 @@ final class BatchingWriter implements StreamWriter {
         chain.onReleaseRequested(listener);
     }
 
+    @Override
+    public void onNameLost(Runnable listener) {
+        // A task of its own, so that the listener can close this writer.
+        post(() -> env.binding().onLost(() -> post(listener)));
+    }
+
+    /** Must be called on the loop. */
+    OwnedMetadata metadata() {
+        return chain.metadata();
+    }
+
     private CompletableFuture<Long> offset(AppendRequest request) {
         Promise<Long> offset = loop.promise();
         Futures.whenDone(
@@ -365,6 +377,9 @@ final class BatchingWriter implements StreamWriter {
             StreamException cause = stopCause();
             if (!sealing && cause != null) {
                 throw OrderedMode.stopped("seal", env.name(), cause);
+            }
+            if (env.binding().wasLost() && chain.knownMetadata().state() != StreamMetadata.LifeState.SEALED) {
+                throw env.binding().failure(Outcome.UNKNOWN);
             }
             if (aborted) {
                 throw new StreamException.Closed(

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * cannot trust the responses of bookies. To be safe, the owner confirms its ownership by reading the metadata, and
  * acknowledges appends only for one lease period from the start of that read.
  *
+ * <p>If the store orders its events, and the watch has reported no change, one request renews the leases of all streams.
+ *
  * <p>While the metadata store is unavailable, an expired lease delays acknowledgements. If the store is available but
  * the metadata cannot be read, waiting does not help, and the lease ends permanently.
  *
@@ -34,10 +36,19 @@ final class OwnerLease {
 
     private static final long RETRY_BACKOFF_NANOS = 1_000_000_000;
 
+    /** A read also makes an idle writer check its ledger, which no watch covers. */
+    private static final int SHARED_RENEWALS_MAX = 15;
+
+    /** A shared request may be this fraction of the time between two renewals old. */
+    private static final int SHARING_DIVISOR = 8;
+
     /** Receives the results of renewals, on the loop. */
     interface Listener {
         /** Returns the newest metadata that the owner has seen. */
         StreamMetadata knownMetadata();
+
+        /** Returns whether a read has confirmed the ownership, and the watch would have reported any change since. */
+        boolean isUnchanged();
 
         /** The metadata has lost segments. This is the last call. */
         void onRolledBack(MetadataRollback rollback);
@@ -62,6 +73,8 @@ final class OwnerLease {
     private long confirmedNanos;
     private Loop.@Nullable Timer timer;
     private boolean ended;
+    private long session;
+    private int sharedRenewals;
 
     /** Creates a lease that starts at {@code claimedNanos}, which must be a time before the stream was claimed. */
     OwnerLease(OwnerMutations mutations, StreamMetadataHandle store, Loop loop, Duration lease, long claimedNanos) {
@@ -70,6 +83,7 @@ final class OwnerLease {
         this.loop = loop;
         this.leaseNanos = lease.toNanos();
         this.confirmedNanos = claimedNanos;
+        this.session = store.sessionId();
     }
 
     /** Renews the lease periodically until it ends. */
@@ -91,6 +105,35 @@ final class OwnerLease {
     }
 
     private void renew(Listener listener) {
+        // After a new session, only a read can detect restored metadata.
+        if (sharedRenewals == SHARED_RENEWALS_MAX || session != store.sessionId() || !listener.isUnchanged()) {
+            renewByRead(listener);
+            return;
+        }
+        Duration ageMax = Duration.ofNanos(leaseNanos / RENEWALS_PER_LEASE / SHARING_DIVISOR);
+        Futures.whenDone(store.awaitEvents(ageMax), loop, (nanos, failure) -> {
+            if (ended) {
+                return;
+            }
+            if (nanos != null && session == store.sessionId() && listener.isUnchanged()) {
+                sharedRenewals++;
+                confirm(nanos, listener);
+            } else {
+                renewByRead(listener);
+            }
+        });
+    }
+
+    private void confirm(long nanos, Listener listener) {
+        confirmedNanos = nanos;
+        start(listener);
+        while (isValid() && !waiting.isEmpty()) {
+            waiting.remove().run();
+        }
+    }
+
+    private void renewByRead(Listener listener) {
+        long readSession = store.sessionId();
         long readStartNanos = loop.clock().nanos();
         Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS_PER_LEASE));
         StreamMetadata known = listener.knownMetadata();
@@ -107,11 +150,9 @@ final class OwnerLease {
             } else if (refusal != null) {
                 listener.onRefused(refusal);
             } else if (failure == null) {
-                confirmedNanos = readStartNanos;
-                start(listener);
-                while (isValid() && !waiting.isEmpty()) {
-                    waiting.remove().run();
-                }
+                session = readSession;
+                sharedRenewals = 0;
+                confirm(readStartNanos, listener);
                 listener.onRenewed();
             } else if (isValid() || isOutage(failure)) {
                 renewIn(Math.min(RETRY_BACKOFF_NANOS, leaseNanos / RENEWALS_PER_LEASE), listener);

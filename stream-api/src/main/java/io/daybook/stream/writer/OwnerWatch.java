@@ -9,12 +9,13 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches the metadata of an owned stream for the changes that other processes make: a new configuration, a truncation,
- * and a request to release the stream. A truncation can require a roll, because the records of the open segment cannot
+ * a rename, and a request to release the stream. A truncation can require a roll, because the records of the open segment cannot
  * be deleted.
  *
  * <p>Thread safety: confined to the stream's loop.
@@ -28,23 +29,38 @@ final class OwnerWatch {
     private final WriterEnvironment env;
     private final Runnable onNewConfig;
     private final LongConsumer onTruncated;
+    private final Consumer<StreamMetadata> onRead;
     private final PeriodicTask reads;
     private final MetaStore.Watch watch;
 
     private RollLimits limits;
     private long head;
+    // The result of the read that found the head, while the writer's own metadata may lack that head.
+    private @Nullable StreamMetadata truncated;
     private int releaseRequests;
     private volatile Runnable onReleaseRequested = () -> {};
     private boolean upToDate;
+    private long changes;
+
+    // The event epoch in which the last read has confirmed the ownership, if nothing has changed since.
+    private long confirmedEpoch = MetaStore.NO_EVENTS;
+
     private Loop.@Nullable Timer truncationTimer;
 
     /**
      * Starts watching the stream.
      *
+     * @param onRead receives the result of every read
      * @param onTruncated receives the new head once the head has been unchanged for the read grace period. Without this
      *     delay, a stream that is constantly truncated to its tail would roll constantly.
      */
-    OwnerWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewConfig, LongConsumer onTruncated) {
+    OwnerWatch(
+            WriterEnvironment env,
+            StreamMetadata stream,
+            Runnable onNewConfig,
+            LongConsumer onTruncated,
+            Consumer<StreamMetadata> onRead) {
+        this.onRead = onRead;
         this.env = env;
         this.onNewConfig = onNewConfig;
         this.onTruncated = onTruncated;
@@ -56,12 +72,31 @@ final class OwnerWatch {
                 () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
                 this::read);
         // No initial read is needed: the owner's first metadata write, which opens a segment, triggers the watch.
-        this.watch = env.metadataStore().watch(reads::trigger);
+        this.watch = env.metadataStore().watch(this::onChanged);
+    }
+
+    private void onChanged() {
+        changes++;
+        confirmedEpoch = MetaStore.NO_EVENTS;
+        reads.trigger();
+    }
+
+    /** See {@link OwnerLease.Listener#isUnchanged}. */
+    boolean isUnchanged() {
+        return confirmedEpoch > 0 && confirmedEpoch == env.metadataStore().eventEpoch();
     }
 
     /** Returns a lower bound of the stream's head. */
     long head() {
         return head;
+    }
+
+    /** Returns the writer's own metadata, or a later version if another process has truncated the stream since. */
+    StreamMetadata withLatestHead(StreamMetadata own) {
+        if (own.head() >= head) {
+            truncated = null;
+        }
+        return truncated == null ? own : truncated;
     }
 
     RollLimits limits() {
@@ -81,9 +116,16 @@ final class OwnerWatch {
 
     private Promise<Void> read() {
         upToDate = false;
+        long changesBefore = changes;
+        long epoch = env.metadataStore().eventEpoch();
         return env.metadataStore()
                 .read(env.deadline(READ_TIMEOUT))
-                .thenAccept(this::apply)
+                .thenAccept(stream -> {
+                    boolean confirmed =
+                            changes == changesBefore && env.mutations().ownerRefusal(stream) == null;
+                    confirmedEpoch = confirmed ? epoch : MetaStore.NO_EVENTS;
+                    apply(stream);
+                })
                 // OwnerLease handles a stream that was deleted or cannot be read.
                 .recoverWith(StreamException.class, failure -> env.loop().completed(null));
     }
@@ -93,8 +135,10 @@ final class OwnerWatch {
         if (reads.isClosed()) {
             return;
         }
+        onRead.accept(stream);
         if (stream.head() != head) {
             head = stream.head();
+            truncated = stream;
             cancelTimer();
             long delayNanos = Math.max(
                     TRUNCATION_DELAY_MIN.toNanos(),

@@ -15,6 +15,7 @@ import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Leadership;
+import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -53,12 +54,16 @@ final class SegmentAcquisition {
     // How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners.
     private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(3);
 
+    // How long a proxy waits for a rename or deletion that has begun. Its claim then makes that command start again.
+    private static final Duration WITHDRAWAL_TIMEOUT = Duration.ofSeconds(5);
+
     private final StreamMetadataHandle store;
     private final LedgerClient ledgers;
     private final Ownership ownership;
     private final WriterConfig settings;
     private final WriterOptions options;
     private final WriterClaim role;
+    private final @Nullable String name;
     private final Claims claims;
     private final CompletableFuture<?> caller;
     private final CheckedClock clock;
@@ -66,6 +71,7 @@ final class SegmentAcquisition {
     private final Deadline waitUntil;
     private final Deadline yieldUntil;
     private Deadline nextReleaseRequest;
+    private @Nullable Deadline withdrawalUntil;
     private final Promise<Acquired> acquired;
 
     // The deadline of the current attempt.
@@ -86,6 +92,7 @@ final class SegmentAcquisition {
             WriterConfig settings,
             WriterOptions options,
             WriterClaim role,
+            @Nullable String name,
             Claims claims,
             CompletableFuture<?> caller,
             CheckedClock clock,
@@ -96,6 +103,7 @@ final class SegmentAcquisition {
         this.settings = settings;
         this.options = options;
         this.role = role;
+        this.name = name;
         this.yieldUntil = Deadline.after(loop.clock(), YIELD_TIMEOUT);
         this.nextReleaseRequest = Deadline.after(loop.clock(), Duration.ZERO);
         this.claims = claims;
@@ -151,6 +159,9 @@ final class SegmentAcquisition {
 
     /** The claim checks the same conditions when it is written. */
     private @Nullable StreamException roleRefusal(StreamMetadata metadata) {
+        if (name != null && !name.equals(metadata.name())) {
+            return new StreamException.NotFound("stream %s was renamed; look the name up again".formatted(name));
+        }
         if (role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch())) {
             return new StreamException.OwnershipLost(
                     Outcome.NOT_APPLIED,
@@ -207,18 +218,34 @@ final class SegmentAcquisition {
         }
     }
 
-    private void awaitChange(StreamOwner owner) {
+    private void awaitChange(@Nullable StreamOwner owner) {
         OwnerWait waiting = new OwnerWait();
         current = waiting;
         waiting.watches.add(store.watch(waiting::finishWait));
-        waiting.watches.add(ownership.watch(owner, waiting::finishWait, loop));
+        if (owner != null) {
+            waiting.watches.add(ownership.watch(owner, waiting::finishWait, loop));
+        }
         long remainingNanos = waitUntil.remainingNanos(loop.clock());
         long nanos =
                 remainingNanos > 0 ? Math.min(OWNER_POLL_INTERVAL_NANOS, remainingNanos) : OWNER_POLL_INTERVAL_NANOS;
         waiting.timer = loop.schedule(nanos, waiting::finishWait);
     }
 
+    private boolean awaitsWithdrawal(StreamMetadata metadata) {
+        if (name == null || !NameWithdrawal.isMarked(metadata)) {
+            return false;
+        }
+        if (withdrawalUntil == null) {
+            withdrawalUntil = Deadline.after(loop.clock(), WITHDRAWAL_TIMEOUT);
+        }
+        return !withdrawalUntil.expired(loop.clock());
+    }
+
     private void claim(StreamMetadata metadata) {
+        if (awaitsWithdrawal(metadata)) {
+            awaitChange(null);
+            return;
+        }
         StreamOwner next = claims.begin(clock.millis(), caller);
         self = next;
         OwnerMutations mutations = new OwnerMutations(

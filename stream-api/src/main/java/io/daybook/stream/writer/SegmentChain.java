@@ -8,10 +8,12 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.TailState;
@@ -20,6 +22,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -56,7 +60,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
  * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
- * failed. A writer that stops while the metadata may still name it releases the stream.
+ * failed. A writer that has lost its {@link NameBinding name} stops instead of continuing in another segment. A writer that stops while the metadata may still name it releases the stream.
  *
  * <p>Thread safety: confined to the stream's loop, except for {@link #committedOffset}.
  */
@@ -92,6 +96,9 @@ final class SegmentChain implements OwnerLease.Listener {
     private TailState sent;
     // Whether the writer will send no more batches.
     private boolean closing;
+    // Whether a repair has begun although the stream is deleted.
+    private boolean deleted;
+
     // Whether closing also seals the stream.
     private boolean sealing;
     // The step to run when the end marker in flight is stored; null if there is no end marker in flight.
@@ -150,7 +157,8 @@ final class SegmentChain implements OwnerLease.Listener {
                                 .formatted(Durations.format(stallTimeout)),
                         null));
         this.rollPausedUntil = loop.clock().nanos();
-        this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated);
+        this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated, env.binding()::isLost);
+        env.binding().isLost(metadata);
         env.lease().start(this);
     }
 
@@ -273,6 +281,10 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /** Makes {@code next} the current segment, and resends the batches that a failed ledger did not store. */
     private void switchTo(Successor next) {
+        if (endIfNameLost()) {
+            next.ledger().abandon();
+            return;
+        }
         SegmentWriter segment = new SegmentWriter(
                 env, next, committed(), watch.limits(), committedOffset, this::onStored, this::onFailed);
         next.ledger().onWritable(() -> loop.run(onCapacity));
@@ -297,6 +309,30 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         onCapacity.run();
         closeIfIdle();
+    }
+
+    /** Must be called while no batch is in flight, because all requests fail as not applied. */
+    private boolean endIfNameLost() {
+        boolean lost = env.binding().isLost(knownMetadata());
+        if (lost) {
+            List<PendingBatch> notStored = batchesToResend;
+            batchesToResend = List.of();
+            notStored.forEach(batch -> batch.fail(env.binding()::failure, Outcome.NOT_APPLIED));
+            end(env.binding()::failure, null, true);
+        }
+        return lost;
+    }
+
+    /** Returns the metadata of the stream, and of the ledgers that this writer appends to or has prepared. */
+    OwnedMetadata metadata() {
+        Map<LedgerId, LedgerMetadata> open = new TreeMap<>();
+        if (current != null) {
+            open.put(current.ledger().ledger(), current.ledger().metadata());
+        }
+        if (successor != null) {
+            open.put(successor.ledger().ledger(), successor.ledger().metadata());
+        }
+        return new OwnedMetadata(watch.withLatestHead(knownMetadata()), open);
     }
 
     /**
@@ -523,6 +559,9 @@ final class SegmentChain implements OwnerLease.Listener {
         // Set this flag before switchTo, because the batches that switchTo sends may trigger another roll.
         metadataBusy = true;
         switchTo(listed);
+        if (hasEnded()) {
+            return;
+        }
         if (!old.recovered()) {
             // Lets tailing readers see the end marker without waiting for the close of the ledger.
             old.ledger().advanceLastAddConfirmed();
@@ -665,6 +704,9 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void replace(SegmentWriter failed) {
+        if (endIfNameLost()) {
+            return;
+        }
         Successor listed = successor;
         if (listed != null) {
             switchThenUpdateMetadata(listed, failed);
@@ -758,9 +800,16 @@ final class SegmentChain implements OwnerLease.Listener {
                         metadata -> {
                             StreamException refusal = env.mutations().ownerRefusal(metadata);
                             MetadataRollback rollback = MetadataRollback.between(known, metadata);
+                            // A proxy repeats appends by name in the next stream of that name, so it must learn which
+                            // were stored.
+                            boolean resolves = env.binding().isLost(metadata)
+                                    && refusal instanceof StreamException.Deleted
+                                    && state == State.REPAIRING
+                                    && !deleted;
+                            deleted |= resolves;
                             if (rollback != null) {
                                 onRolledBack(rollback);
-                            } else if (refusal != null) {
+                            } else if (refusal != null && !resolves) {
                                 onRefused(refusal);
                             } else if (!hasEnded()) {
                                 then.run();
@@ -772,6 +821,11 @@ final class SegmentChain implements OwnerLease.Listener {
     @Override
     public StreamMetadata knownMetadata() {
         return updates.metadata();
+    }
+
+    @Override
+    public boolean isUnchanged() {
+        return watch.isUnchanged();
     }
 
     @Override
@@ -800,8 +854,8 @@ final class SegmentChain implements OwnerLease.Listener {
      * the stream has a new owner, so the appends fail now instead of waiting for the metadata.
      */
     private void onOwnerUnknown(Throwable failure) {
-        if (failure instanceof StreamException.Deleted deleted) {
-            onRefused(deleted);
+        if (failure instanceof StreamException.Deleted gone) {
+            onRefused(gone);
             return;
         }
         Function<Outcome, StreamException> failureFactory = outcome -> new StreamException.OwnershipLost(

@@ -17,6 +17,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,7 +48,10 @@ public final class StreamWriters {
     private final MetricsByLoop<WriterMetrics> metrics;
     private final Claims claims;
     // The writers that are currently open.
-    private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<StreamId, BatchingWriter> writers = new ConcurrentHashMap<>();
+
+    // The streams of the open writers that are bound to a name.
+    private final ConcurrentHashMap<String, StreamId> boundStreams = new ConcurrentHashMap<>();
 
     /**
      * Creates the factory. {@code loops} must be the loops of {@code ledgers}, and {@code clock} should be a
@@ -80,6 +85,17 @@ public final class StreamWriters {
         return writer == null ? 0 : writer.committedTail();
     }
 
+    /** Returns the stream of the open writer that is bound to {@code name}, or null. The stream may have lost that name. */
+    public @Nullable StreamId boundStream(String name) {
+        return boundStreams.get(name);
+    }
+
+    /** Returns what this client's writer of {@code stream} knows, or null if there is none. Must be called on the stream's loop. */
+    public @Nullable OwnedMetadata ownedMetadata(StreamId stream) {
+        BatchingWriter writer = writers.get(stream);
+        return writer == null ? null : writer.metadata();
+    }
+
     /**
      * Warns if the last record has a timestamp in the future. Timestamps never decrease, so new records keep that
      * timestamp until the clock reaches it.
@@ -100,7 +116,7 @@ public final class StreamWriters {
      * again.
      */
     public Promise<StreamWriter> open(StreamId stream, WriterOptions options) {
-        return open(stream, options, WriterClaim.NEW, (offset, condition) -> {
+        return open(stream, null, options, WriterClaim.NEW, (offset, condition) -> {
             Loop loop = loops.of(stream.value());
             return new StreamMetadataHandle(store, stream, loop)
                     .change(
@@ -110,9 +126,17 @@ public final class StreamWriters {
         });
     }
 
-    /** Opens a writer in the given role, which truncates its stream through {@code truncation}. */
+    /**
+     * Opens a writer in the given role, which truncates its stream through {@code truncation}.
+     *
+     * @param name if not null, the writer stores nothing after the stream has lost this name
+     */
     public Promise<StreamWriter> open(
-            StreamId stream, WriterOptions options, WriterClaim role, ConditionalTruncation truncation) {
+            StreamId stream,
+            @Nullable String name,
+            WriterOptions options,
+            WriterClaim role,
+            ConditionalTruncation truncation) {
         Objects.requireNonNull(options.mode(), "the mode of a writer must not be null");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<StreamWriter> opened = loop.promise();
@@ -125,7 +149,7 @@ public final class StreamWriters {
             StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
             long startNanos = loop.clock().nanos();
             SegmentAcquisition acquisition = new SegmentAcquisition(
-                    metadataHandle, ledgers, ownership, settings, options, role, claims, opened, clock, loop);
+                    metadataHandle, ledgers, ownership, settings, options, role, name, claims, opened, clock, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
@@ -141,6 +165,7 @@ public final class StreamWriters {
                         ownership.namespace(),
                         stream,
                         acquired.metadata().name(),
+                        new NameBinding(name),
                         new AtomicReference<>(acquired.metadata().config()),
                         settings,
                         ledgers,
@@ -160,8 +185,13 @@ public final class StreamWriters {
                         env, acquired.metadata(), acquired.tail().state(), options, truncation);
                 loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
+                if (name != null) {
+                    boundStreams.put(name, stream);
+                }
                 writer.closed().whenComplete((ignored, closeFailure) -> {
-                    writers.remove(stream, writer);
+                    if (writers.remove(stream, writer) && name != null) {
+                        boundStreams.remove(name, stream);
+                    }
                     claims.end(acquired.mutations().self());
                 });
                 if (!opened.complete(writer)) {

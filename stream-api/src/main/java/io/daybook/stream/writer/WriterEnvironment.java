@@ -21,6 +21,7 @@ record WriterEnvironment(
         String namespace,
         StreamId stream,
         String name,
+        NameBinding binding,
         AtomicReference<StreamConfig> latestConfig,
         WriterConfig settings,
         LedgerClient ledgers,

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.StreamSummary;
@@ -29,10 +30,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The pause between scans grows with the number of streams. This bounds both the load on the metadata store and the
  * total number of samples, which stays below 3,600 times {@link #STREAMS_PER_SECOND} plus one for each stream.
+ * A large namespace is tracked only for an hour after the console was last used.
  */
 final class StreamTracker {
     private static final Duration SCAN_INTERVAL_MIN = Duration.ofSeconds(10);
     private static final int STREAMS_PER_SECOND = 25;
+    private static final int UNVIEWED_STREAMS_MAX = 2_000;
+    private static final Duration VIEW_LIFETIME = Duration.ofHours(1);
     private static final int READS_IN_FLIGHT_MAX = 8;
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
@@ -48,11 +52,17 @@ final class StreamTracker {
     private @Nullable Promise<Void> listing;
     private @Nullable ListingTime lastScan;
     private boolean lastScanSucceeded;
+    private Deadline viewedUntil;
+
+    // Until then, the namespace is assumed to be too large to track without a viewer.
+    private Deadline largeUntil;
 
     StreamTracker(Namespace namespace, GroupSource groups, Loop loop) {
         this.namespace = namespace;
         this.groups = new RecentGroups(groups, loop);
         this.loop = loop;
+        this.viewedUntil = Deadline.after(loop.clock(), Duration.ZERO);
+        this.largeUntil = viewedUntil;
     }
 
     /** Returns the pause between two scans of the given number of streams. */
@@ -72,28 +82,65 @@ final class StreamTracker {
 
     /** Adds new streams and forgets deleted ones. Concurrent callers share one listing. */
     Promise<Void> updateNames() {
+        viewedUntil = Deadline.after(loop.clock(), VIEW_LIFETIME);
         if (listing == null || listing.isDone()) {
             listing = Async.withTimeout(loop, READ_TIMEOUT, "listing the streams", namespace.list(""))
-                    .thenAccept(names -> {
-                        streams.keySet().retainAll(new HashSet<>(names));
-                        names.forEach(this::track);
-                    });
+                    .thenAccept(this::trackAll);
         }
         return listing.copy();
     }
 
+    private void trackAll(List<String> names) {
+        streams.keySet().retainAll(new HashSet<>(names));
+        names.forEach(this::track);
+    }
+
+    /** Completes with whether the streams are worth tracking. The first check does not make the cache index a large namespace. */
+    private Promise<Boolean> isWanted() {
+        if (!viewedUntil.expired(loop.clock()) || (lastScanSucceeded && streams.size() <= UNVIEWED_STREAMS_MAX)) {
+            return loop.completed(true);
+        }
+        if (!largeUntil.expired(loop.clock())) {
+            return loop.completed(false);
+        }
+        return Async.withTimeout(
+                        loop, READ_TIMEOUT, "listing the streams", namespace.list("", "", UNVIEWED_STREAMS_MAX + 1))
+                .thenApply(names -> {
+                    boolean small = names.size() <= UNVIEWED_STREAMS_MAX;
+                    largeUntil = Deadline.after(loop.clock(), small ? Duration.ZERO : VIEW_LIFETIME);
+                    return small;
+                });
+    }
+
     /** Reads every stream and adds a sample to its history. Fails if the streams cannot be listed. */
     Promise<Void> scan() {
+        return isWanted()
+                .thenCompose(wanted -> {
+                    if (wanted) {
+                        return scanAll().thenApply(done -> true);
+                    }
+                    streams.clear();
+                    return loop.completed(false);
+                })
+                .whenComplete((scanned, failure) -> lastScanSucceeded = Boolean.TRUE.equals(scanned))
+                .thenRun(() -> {});
+    }
+
+    private Promise<Void> scanAll() {
         ListingTime started =
                 new ListingTime(loop.clock().millis(), loop.clock().nanos());
-        return updateNames()
+        return Async.withTimeout(
+                        loop,
+                        READ_TIMEOUT,
+                        "listing the streams",
+                        namespace.cache().names())
+                .thenAccept(this::trackAll)
                 .thenCompose(listed -> Async.forEach(
                         loop,
                         List.copyOf(streams.values()),
                         READS_IN_FLIGHT_MAX,
                         stream -> read(stream).thenRun(stream::sample)))
-                .thenRun(() -> lastScan = started)
-                .whenComplete((done, failure) -> lastScanSucceeded = failure == null);
+                .thenRun(() -> lastScan = started);
     }
 
     /** Returns whether a scan has completed, and no later one has failed. */
@@ -131,7 +178,8 @@ final class StreamTracker {
         if (inFlight != null) {
             return inFlight.copy();
         }
-        var summary = loop.<LogStream>adopt(namespace.open(stream.name())).thenCompose(this::summarize);
+        var summary = groups.get()
+                .thenCompose(recent -> StreamSummary.cached(namespace.cache(), stream.name(), recent, loop.clock()));
         Promise<Void> read = Async.withTimeout(loop, READ_TIMEOUT, "reading the stream", summary)
                 .thenAccept(result -> update(stream, result))
                 .recover(Exception.class, failure -> {

@@ -25,6 +25,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * granted as soon as half of the capacity is free, so that a record of any size can be served. The budget can then
  * exceed its capacity until that reservation is released.
  *
+ * <p>Heavy clients cannot keep light ones waiting: an {@linkplain Reservation#expedite expedited} reservation that
+ * would have to wait uses a spare sixteenth instead, which is not part of the capacity.
+ *
  * <p>Memory is <i>scarce</i> while more than half of the capacity is in use. While memory is scarce, an attempt to
  * reserve more evicts the reservations whose clients have made no progress for {@link #STALL_TIMEOUT}. Otherwise, a
  * client may stall indefinitely.
@@ -37,11 +40,12 @@ public final class MemoryBudget {
     public static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
     private static final long STALL_CHECK_NANOS = 1_000_000_000;
+    private static final int SPARE_DIVISOR = 16;
     private static final Comparator<Reservation> ARRIVAL_ORDER =
             Comparator.comparingLong(reservation -> reservation.arrival);
 
     private final String name;
-    private final long capacity;
+
     private final Clock clock;
     private final AtomicLong rejections = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
@@ -53,6 +57,9 @@ public final class MemoryBudget {
     // The reservations that are waiting for their client, ordered by the time of their last progress.
     private final Map<Reservation, Transfer> transfers = new LinkedHashMap<>();
     private long used;
+    private long capacity;
+    private long spareUsed;
+    private final RecentDemand demand;
 
     private record Waiter(long bytes, Promise<Boolean> granted) {}
 
@@ -65,6 +72,7 @@ public final class MemoryBudget {
         this.name = name;
         this.capacity = capacity;
         this.clock = clock;
+        this.demand = new RecentDemand(clock);
     }
 
     /** Returns an empty reservation, which the caller must close. */
@@ -72,12 +80,25 @@ public final class MemoryBudget {
         return new Reservation();
     }
 
-    public long capacity() {
+    /** Returns what each client has recently asked of this budget, as far as the callers count it. */
+    public RecentDemand demand() {
+        return demand;
+    }
+
+    public synchronized long capacity() {
         return capacity;
     }
 
+    /** Lowers the capacity by {@code bytes}, or raises it again if that is negative. Reservations keep what they have. */
+    void lend(long bytes) {
+        synchronized (this) {
+            capacity -= bytes;
+        }
+        grantWaiters();
+    }
+
     public synchronized long used() {
-        return used;
+        return used + spareUsed;
     }
 
     /** Returns whether more than half of the capacity is in use. */
@@ -100,7 +121,7 @@ public final class MemoryBudget {
 
     /** The caller must hold the budget's lock. */
     private boolean fits(Reservation reservation, long bytes) {
-        return used - reservation.held + Math.min(bytes, capacity / 2) <= capacity;
+        return used - (reservation.inSpare ? 0 : reservation.held) + Math.min(bytes, capacity / 2) <= capacity;
     }
 
     private void grantWaiters() {
@@ -157,7 +178,17 @@ public final class MemoryBudget {
 
         private boolean closed;
 
+        private boolean expedited;
+        private boolean inSpare;
+
         private Reservation() {}
+
+        /** Sets whether this reservation belongs to a light client, and may therefore use the spare memory. */
+        public void expedite(boolean light) {
+            synchronized (MemoryBudget.this) {
+                expedited = light;
+            }
+        }
 
         public MemoryBudget budget() {
             return MemoryBudget.this;
@@ -185,11 +216,14 @@ public final class MemoryBudget {
             boolean granted;
             synchronized (MemoryBudget.this) {
                 grows = bytes > held;
-                scarce = used - held + bytes > capacity / 2;
+                scarce = used - (inSpare ? 0 : held) + bytes > capacity / 2;
                 granted = !closed && (!grows || (waiting() == 0 && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
                 if (granted) {
-                    hold(bytes);
+                    hold(bytes, inSpare && !grows);
                     arrival = grows ? 0 : arrival;
+                } else if (!closed && !onlyIfPlentiful && fitsInSpare(bytes)) {
+                    hold(bytes, true);
+                    granted = true;
                 }
             }
             if (!grows) {
@@ -327,9 +361,22 @@ public final class MemoryBudget {
         }
 
         /** The caller must hold the budget's lock. */
+        private boolean fitsInSpare(long bytes) {
+            return expedited
+                    && bytes <= RecentDemand.LIGHT_BYTES_MAX
+                    && spareUsed - (inSpare ? held : 0) < capacity / SPARE_DIVISOR;
+        }
+
+        /** The caller must hold the budget's lock. */
         private void hold(long bytes) {
-            used += bytes - held;
+            hold(bytes, inSpare && bytes <= RecentDemand.LIGHT_BYTES_MAX);
+        }
+
+        private void hold(long bytes, boolean spare) {
+            used += (spare ? 0 : bytes) - (inSpare ? 0 : held);
+            spareUsed += (spare ? bytes : 0) - (inSpare ? held : 0);
             held = bytes;
+            inSpare = spare && bytes > 0;
         }
     }
 }

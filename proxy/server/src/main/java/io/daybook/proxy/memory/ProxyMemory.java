@@ -15,11 +15,21 @@ import io.netty.util.internal.PlatformDependent;
  * @param readers the budget for the read-ahead of open stream readers; each reader counts as {@link #READER_BYTES}
  * @param sharedTails the size of the cache for the newest records of followed streams, which evicts records when it is
  *     full
+ * @param streams the state of owned and followed streams, which lowers the budgets for responses and readers
  */
-public record ProxyMemory(MemoryBudget responses, MemoryBudget requests, MemoryBudget readers, DataSize sharedTails) {
+public record ProxyMemory(
+        MemoryBudget responses,
+        MemoryBudget requests,
+        MemoryBudget readers,
+        DataSize sharedTails,
+        StreamMemory streams) {
 
     /** The memory reserved per open reader. It covers 1 MiB of prefetched batches, a decoded batch, and its records. */
     public static final long READER_BYTES = 2 << 20;
+
+    public ProxyMemory(MemoryBudget responses, MemoryBudget requests, MemoryBudget readers, DataSize sharedTails) {
+        this(responses, requests, readers, sharedTails, new StreamMemory(responses, readers));
+    }
 
     /**
      * Returns the largest total that this JVM supports: three quarters of the heap limit or of the direct memory limit,
@@ -44,5 +54,6 @@ public record ProxyMemory(MemoryBudget responses, MemoryBudget requests, MemoryB
         responses.register(metrics);
         requests.register(metrics);
         readers.register(metrics);
+        streams.register(metrics);
     }
 }

@@ -41,7 +41,7 @@ final class OrderedAppends implements Appends {
     private Target target;
     // The session at the owning proxy while appends are forwarded, otherwise null.
     private @Nullable Appends owner;
-    // How often the session has switched between appending locally and forwarding.
+    // How often the session has sent its requests again since the last success.
     private int reroutes;
     // Whether a request has failed. No further request is sent until the failure has been handled.
     private boolean stopped;
@@ -182,6 +182,7 @@ final class OrderedAppends implements Appends {
 
     private void onDone() {
         while (!inFlight.isEmpty() && inFlight.element().result != null) {
+            reroutes = 0;
             inFlight.remove().completeCaller();
         }
         Request first = inFlight.peek();
@@ -221,7 +222,8 @@ final class OrderedAppends implements Appends {
                 && !currentOwner.isEmpty()
                 && hops < OtherProxies.HOPS_MAX) {
             owner = proxies.appends(currentOwner, target, hops + 1);
-        } else {
+        } else if (owner != null || !(failure instanceof StreamException.Closed)) {
+            // A local writer closes when a rename or a deletion begins. Acquiring the stream again shows the outcome.
             return false;
         }
         reroutes++;

@@ -50,6 +50,9 @@ final class OwnedStream {
     @Nullable
     Throwable failure;
 
+    /** Whether the stream counts towards the memory budget, which it does until its writer has ended. */
+    boolean charged;
+
     int requestsInFlight;
     long acquiredNanos;
     long lastUsedNanos;

@@ -1,16 +1,20 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.wire.ProxyState;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterCommand;
@@ -18,9 +22,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * owner, unless {@link Placement} prefers another proxy. The stream is released when it has had no request for
  * {@link Limits#idleRelease}.
  *
- * <p>Each loop has a {@link StreamShard}, and a request goes to the shard that its stream id hashes to. If a request
- * has no id, its name is first resolved in the metadata store, because a cache may not yet reflect a deletion or
- * rename. A request with an id needs no such read, because deleting a stream fences its writer. The rate limits and the
+ * <p>Each loop has a {@link StreamShard}, and a request goes to the shard that its stream id hashes to. A request
+ * by name needs no lookup if this proxy owns a stream of that name, because a rename or a deletion first fences the writer. The
+ * request then fails as not applied, and is repeated after a lookup. The rate limits and the
  * limit on waiting requests apply to all shards together. Placement, balancing and drains run on the main loop, which
  * is the first.
  *
@@ -40,6 +47,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(1);
+
+    private static final Duration NAME_CHECK_TIMEOUT = Duration.ofSeconds(1);
 
     private final Namespace namespace;
     private final Loops loops;
@@ -52,11 +61,23 @@ public final class OwnedStreams implements AutoCloseable {
     private final StreamTransfers transfers;
     private final Balancer balancer;
     private final PeriodicTask cleanup;
-    private final NameChanges nameChanges;
+    private final CountBalancer countBalancer;
+    private final Map<String, Long> ownedIds = new ConcurrentHashMap<>();
 
     /** Creates a service that runs on one loop, and starts its background tasks. */
     public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
         this(namespace, limits, self, proxies, new Loops(List.of(loop)));
+    }
+
+    /** Creates the service with the default memory budget for this JVM's heap, and starts its background tasks. */
+    public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loops loops) {
+        this(
+                namespace,
+                limits,
+                self,
+                proxies,
+                ProxyMemory.of(ProxyMemory.affordable(), loops.of(0).clock()).streams(),
+                loops);
     }
 
     /**
@@ -65,7 +86,10 @@ public final class OwnedStreams implements AutoCloseable {
      * @param self the URL of this proxy, under which {@code namespace} is registered
      * @param loops the loops of {@code namespace}, so that a request runs on the loop of its stream's writer
      */
-    public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loops loops) {
+    public OwnedStreams(
+            Namespace namespace, Limits limits, String self, OtherProxies proxies, StreamMemory memory, Loops loops) {
+        // The watch of the whole namespace spares each writer its own watches and lease renewals.
+        namespace.cache();
         Loop main = loops.of(0);
         this.namespace = namespace;
         this.self = self;
@@ -78,7 +102,7 @@ public final class OwnedStreams implements AutoCloseable {
         List<StreamShard> allShards = new ArrayList<>();
         for (Loop loop : loops.all()) {
             OwnedMetrics metrics = new OwnedMetrics(namespace.metrics());
-            OwnershipTable table = new OwnershipTable(namespace, self, placement, metrics, loop);
+            OwnershipTable table = new OwnershipTable(namespace, self, placement, memory, ownedIds, metrics, loop);
             allTables.add(table);
             allShards.add(
                     new StreamShard(table, new Quotas(rates, loop, metrics), waiting, new StreamRequests(namespace)));
@@ -86,7 +110,7 @@ public final class OwnedStreams implements AutoCloseable {
         this.shards = List.copyOf(allShards);
         this.tables = new OwnershipTables(allTables, loops);
         this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
-        this.nameChanges = new NameChanges(namespace, main, () -> tables.forEach(OwnershipTable::releaseRenamed));
+        this.countBalancer = new CountBalancer(tables, placement, namespace.registry(), main);
         this.balancer = new Balancer(tables, placement, transfers, main);
         Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
         this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
@@ -96,6 +120,7 @@ public final class OwnedStreams implements AutoCloseable {
         });
         placement.start();
         balancer.start();
+        countBalancer.start();
         cleanup.start(interval);
     }
 
@@ -166,6 +191,66 @@ public final class OwnedStreams implements AutoCloseable {
                 .thenApply(found -> stream.withId(found.id().value()));
     }
 
+    /**
+     * Runs {@code attempt} with a target that has an id. If that id comes from an owned stream, and turns out to be outdated,
+     * runs it again.
+     *
+     * @param bytes how much memory the request holds while it waits
+     */
+    public <T> CompletableFuture<T> withId(Target stream, long bytes, Function<Target, CompletableFuture<T>> attempt) {
+        Long owned = stream.id() == 0 ? ownedIds.get(stream.name()) : null;
+        return owned == null
+                ? identify(stream, bytes).thenCompose(attempt)
+                : attempt.apply(stream.withId(owned))
+                        .exceptionallyCompose(failure -> repeatIfNameMoved(stream, owned, failure, bytes, attempt));
+    }
+
+    /**
+     * Handles the failure of a request by name that was sent to the stream {@code assumedId} without a lookup. Repeats it if the
+     * failure may concern another stream than the one that has the name.
+     */
+    public <T> CompletableFuture<T> repeatIfNameMoved(
+            Target named,
+            long assumedId,
+            Throwable thrown,
+            long bytes,
+            Function<Target, CompletableFuture<T>> attempt) {
+        if (!(Futures.cause(thrown) instanceof StreamException failure) || failure.outcome() != Outcome.NOT_APPLIED) {
+            return CompletableFuture.failedFuture(thrown);
+        }
+        return switch (failure.code()) {
+            case NOT_FOUND, DELETED -> identify(named, bytes).thenCompose(attempt);
+            // The writer rejects these without asking the bookies. They must not wait for an outage to end.
+            case INVALID, TOO_LARGE, SEALED ->
+                Async.withTimeout(loops.of(assumedId), NAME_CHECK_TIMEOUT, "looking up a name", identify(named, bytes))
+                        .recover(TimeoutException.class, slow -> named.withId(assumedId))
+                        .thenCompose(target -> target.id() == assumedId
+                                ? CompletableFuture.failedFuture(failure)
+                                : attempt.apply(target));
+            default -> CompletableFuture.failedFuture(thrown);
+        };
+    }
+
+    /** Returns whether this proxy has an open writer under this name. */
+    public boolean owns(String name) {
+        return ownedIds.containsKey(name);
+    }
+
+    /** Returns whether a proxy is registered and has not failed to respond recently. */
+    public boolean isAvailable(String proxy) {
+        return placement.others().contains(proxy);
+    }
+
+    /** A session cannot repeat its appends in another stream, so a barrier confirms the name of an owned one. */
+    private CompletableFuture<Target> identifyForSession(Target stream) {
+        Long owned = ownedIds.get(stream.name());
+        return owned == null
+                ? identify(stream, 0)
+                : barrier(stream.withId(owned))
+                        .thenApply(tail -> stream.withId(owned))
+                        .exceptionallyCompose(outdated -> identify(stream, 0));
+    }
+
     /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
         return submit(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
@@ -197,7 +282,7 @@ public final class OwnedStreams implements AutoCloseable {
     public Appends openSession(Target stream, int hops) {
         Function<Target, Appends> open =
                 target -> new OrderedAppends(this, proxies, self, target, hops, loops.of(target.id()));
-        return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identify(stream, 0), loops, open);
+        return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identifyForSession(stream), loops, open);
     }
 
     /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
@@ -246,7 +331,7 @@ public final class OwnedStreams implements AutoCloseable {
     private <T> CompletableFuture<T> submit(
             Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
         if (stream.id() == 0) {
-            return Futures.own(identify(stream, bytes).thenCompose(target -> submit(target, bytes, mayRetry, step)));
+            return Futures.own(withId(stream, bytes, target -> submit(target, bytes, mayRetry, step)));
         }
         return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
     }
@@ -291,6 +376,6 @@ public final class OwnedStreams implements AutoCloseable {
         placement.close();
         balancer.close();
         cleanup.close();
-        nameChanges.close();
+        countBalancer.close();
     }
 }

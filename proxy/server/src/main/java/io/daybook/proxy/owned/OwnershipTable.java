@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.ProxyState;
@@ -17,7 +18,10 @@ import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -38,13 +42,24 @@ final class OwnershipTable {
     /** How long a stream must have had no request before it is released to a direct writer that asks for it. */
     private static final Duration YIELD_IDLE_TIME = Duration.ofSeconds(1);
 
+    /** A stream that has been idle for this long gets its next owner only with its next request. */
+    private static final Duration HAND_OVER_IDLE_TIME = Duration.ofMinutes(1);
+
+    /** How many streams one search for idle ones looks at. */
+    private static final int EVICTION_STEPS_MAX = 64;
+
     private final Namespace namespace;
     private final String self;
     private final Placement placement;
     private final OwnedMetrics metrics;
     private final Loop loop;
     private final OpenBackoff openBackoff;
+    private final StreamMemory memory;
+    private final Map<String, Long> ownedIds;
     private final TreeMap<String, OwnedStream> streams = new TreeMap<>();
+
+    /** The streams in state OWNED, by id. Those that have not been checked for eviction for the longest time come first. */
+    private final Map<Long, OwnedStream> byId = new LinkedHashMap<>();
 
     /** The released streams whose writers are still closing. A new acquisition of the same name waits for the close. */
     private final TreeMap<String, Promise<Void>> closing = new TreeMap<>();
@@ -58,7 +73,17 @@ final class OwnershipTable {
     /** Whether this proxy is stopping. */
     boolean closed;
 
-    OwnershipTable(Namespace namespace, String self, Placement placement, OwnedMetrics metrics, Loop loop) {
+    /** @param ownedIds the ids of the streams in state OWNED by name, which the tables of all loops share */
+    OwnershipTable(
+            Namespace namespace,
+            String self,
+            Placement placement,
+            StreamMemory memory,
+            Map<String, Long> ownedIds,
+            OwnedMetrics metrics,
+            Loop loop) {
+        this.memory = memory;
+        this.ownedIds = ownedIds;
         this.namespace = namespace;
         this.self = self;
         this.placement = placement;
@@ -121,7 +146,7 @@ final class OwnershipTable {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), State.OPENING);
         streams.put(stream.name, stream);
         return closing.getOrDefault(stream.name, loop.completed(null))
-                .thenCompose(released -> find(stream))
+                .thenCompose(released -> findAndCharge(stream))
                 .thenCompose(found -> loop.<StreamWriter>adopt(
                         found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch))))
                 .thenApply(writer -> {
@@ -134,6 +159,23 @@ final class OwnershipTable {
                         onReleased(stream, null);
                     }
                 });
+    }
+
+    /** Checks the name of a stream that is about to be opened, and reserves its memory. */
+    private Promise<LogStream> findAndCharge(OwnedStream stream) {
+        releaseExcess(1);
+        stream.charged = memory.tryOwn();
+        if (!stream.charged) {
+            return loop.failed(memory.rejection());
+        }
+        return find(stream).thenApply(found -> {
+            OwnedStream renamed = byId.get(stream.id);
+            if (renamed != null) {
+                // The watch has not reported the rename yet.
+                release(renamed);
+            }
+            return found;
+        });
     }
 
     private Promise<LogStream> find(OwnedStream stream) {
@@ -171,17 +213,10 @@ final class OwnershipTable {
 
     private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
-        Promise<StreamWriter> opened = find(stream)
+        Promise<StreamWriter> opened = findAndCharge(stream)
                 .thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
-        return opened.whenComplete((writer, thrown) -> {
-            Throwable failure = thrown == null ? null : Futures.cause(thrown);
-            if (failure instanceof StreamException.Owned other
-                    && other.owner().address().equals(self)) {
-                // The writer is still cached under an earlier name, because the check after the rename missed it.
-                releaseRenamed();
-            }
-            openBackoff.recordAttempt(stream.name, stream.id, failure);
-        });
+        return opened.whenComplete((writer, thrown) ->
+                openBackoff.recordAttempt(stream.name, stream.id, thrown == null ? null : Futures.cause(thrown)));
     }
 
     /**
@@ -211,10 +246,13 @@ final class OwnershipTable {
 
     private void onOpened(OwnedStream stream, StreamWriter writer) {
         stream.state = State.OWNED;
+        byId.put(stream.id, stream);
+        ownedIds.put(stream.name, stream.id);
         stream.writer = writer;
         stream.acquiredNanos = loop.clock().nanos();
         stream.lastUsedNanos = stream.acquiredNanos;
         writer.onReleaseRequested(() -> loop.run(() -> releaseIfIdle(stream, YIELD_IDLE_TIME)));
+        writer.onNameLost(() -> release(stream));
         runWaiters(stream);
         loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> onWriterEnded(stream));
         if (closed) {
@@ -225,12 +263,30 @@ final class OwnershipTable {
     }
 
     private void onWriterEnded(OwnedStream stream) {
+        uncharge(stream);
         if (stream.state == State.OWNED) {
             onReleased(stream, null);
         }
     }
 
+    private void uncharge(OwnedStream stream) {
+        if (stream.charged) {
+            stream.charged = false;
+            memory.releaseOwned();
+        }
+    }
+
+    private void stopServing(OwnedStream stream) {
+        if (byId.remove(stream.id, stream)) {
+            ownedIds.remove(stream.name, stream.id);
+        }
+    }
+
     private void onReleased(OwnedStream stream, @Nullable Throwable failure) {
+        if (stream.state == State.OPENING) {
+            uncharge(stream);
+        }
+        stopServing(stream);
         stream.state = State.RELEASED;
         stream.writer = null;
         stream.failure = failure;
@@ -252,6 +308,7 @@ final class OwnershipTable {
     Promise<String> handOver(OwnedStream stream, List<String> candidates) {
         StreamWriter writer = Objects.requireNonNull(stream.writer, "only an owned stream can be handed over");
         stream.state = State.HANDING_OVER;
+        stopServing(stream);
         stream.writer = null;
         long startNanos = loop.clock().nanos();
         Promise<String> result = loop.promise();
@@ -276,9 +333,34 @@ final class OwnershipTable {
         }
     }
 
-    private void releaseIf(boolean condition, OwnedStream stream) {
-        if (condition) {
-            release(stream);
+    /** Hands a stream over if it is in use, and otherwise only releases it. Completes when its writer has closed. */
+    Promise<Void> giveUp(OwnedStream stream, List<String> candidates) {
+        if (stream.state == State.OWNED && !isIdle(stream, HAND_OVER_IDLE_TIME)) {
+            return handOver(stream, candidates)
+                    .recover(StreamException.Owned.class, other -> "")
+                    .thenRun(() -> {});
+        }
+        release(stream);
+        return closing.getOrDefault(stream.name, loop.completed(null)).copy();
+    }
+
+    /**
+     * Releases up to {@code countMax} streams while memory is short. Each has been idle for longer than most others, and for at least a
+     * second: releasing a busy stream would only add segments.
+     */
+    private void releaseExcess(long countMax) {
+        for (long count = Math.min(countMax, memory.excessStreams() - closing.size()); count > 0; count--) {
+            List<OwnedStream> sample =
+                    byId.values().stream().limit(EVICTION_STEPS_MAX).toList();
+            OwnedStream oldest = sample.stream()
+                    .filter(stream -> isIdle(stream, YIELD_IDLE_TIME))
+                    .min(Comparator.comparingLong(stream -> stream.lastUsedNanos))
+                    .orElse(null);
+            sample.forEach(stream -> byId.put(stream.id, byId.remove(stream.id)));
+            if (oldest == null) {
+                return;
+            }
+            release(oldest);
         }
     }
 
@@ -294,26 +376,21 @@ final class OwnershipTable {
     void releaseIdle(Duration idleTimeout) {
         metrics.owned.set(streams.size());
         openBackoff.removeExpired();
-        for (OwnedStream stream : owned()) {
-            releaseIfIdle(stream, idleTimeout);
-        }
+        byId.values().stream()
+                .filter(stream -> isIdle(stream, idleTimeout))
+                .toList()
+                .forEach(this::release);
+        releaseExcess(EVICTION_STEPS_MAX);
     }
 
     private void releaseIfIdle(OwnedStream stream, Duration idleTime) {
-        long idleNanos = loop.clock().nanos() - stream.lastUsedNanos;
-        releaseIf(stream.requestsInFlight == 0 && idleNanos >= idleTime.toNanos(), stream);
+        if (isIdle(stream, idleTime)) {
+            release(stream);
+        }
     }
 
-    /**
-     * Resolves the names of all owned streams, and releases those whose name now refers to another stream or to none.
-     */
-    void releaseRenamed() {
-        for (OwnedStream stream : owned()) {
-            loop.<LogStream>adopt(namespace.open(stream.name))
-                    .onComplete(
-                            current -> releaseIf(current.id().value() != stream.id, stream),
-                            failure -> releaseIf(failure instanceof StreamException.NotFound, stream));
-        }
+    private boolean isIdle(OwnedStream stream, Duration idleTime) {
+        return stream.requestsInFlight == 0 && loop.clock().nanos() - stream.lastUsedNanos >= idleTime.toNanos();
     }
 
     /** Returns the append rate of each stream since the previous call. */

@@ -51,6 +51,9 @@ public final class Refusals {
             // The ownership is not confirmed, so the rejection may be wrong.
             return new StreamException.Unavailable(Outcome.NOT_APPLIED, message, failure, Redirects.isFinal(failure));
         }
+        if (failure instanceof StreamException.Deleted) {
+            return new StreamException.Deleted(Outcome.NOT_APPLIED, message);
+        }
         return failure instanceof StreamException.Closed
                 ? new StreamException.Closed(Outcome.NOT_APPLIED, message)
                 : null;

@@ -77,7 +77,11 @@ public final class SharedTails implements AutoCloseable {
         this.loops = loops;
         this.memory = memory;
         TailShard.Budget budget = new TailShard.Budget(
-                bufferMax.bytes(), new AtomicLong(), loops.all().size(), this::shrinkAll);
+                memory.streams(),
+                bufferMax.bytes(),
+                new AtomicLong(),
+                loops.all().size(),
+                this::shrinkAll);
         this.shards = loops.all().stream()
                 .map(loop -> new TailShard(loop, new OwnedMetrics(namespace.metrics()), budget))
                 .toList();

@@ -1,13 +1,13 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import java.util.OptionalLong;
@@ -140,8 +140,6 @@ public final class StreamRequests {
 
     /** Returns the failure of a request whose name now refers to another stream. */
     static StreamException replaced(String name) {
-        return new StreamException.Deleted(
-                Outcome.NOT_APPLIED,
-                "stream %s was deleted or renamed, and its name now refers to another stream".formatted(name));
+        return StreamDirectory.replaced(name);
     }
 }

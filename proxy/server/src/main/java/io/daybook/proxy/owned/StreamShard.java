@@ -150,6 +150,11 @@ final class StreamShard {
                 table.release(owned);
                 serve(request.withoutRetry());
             } else {
+                if (failure instanceof StreamException.Closed closed
+                        && closed.outcome() == Outcome.NOT_APPLIED
+                        && writer.closed().isDone()) {
+                    table.release(owned);
+                }
                 request.response().completeExceptionally(failure);
             }
         });

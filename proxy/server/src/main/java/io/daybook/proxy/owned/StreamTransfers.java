@@ -25,9 +25,12 @@ import java.util.stream.Stream;
 public final class StreamTransfers {
     /**
      * How many streams a drain hands over at a time. A stream accepts no appends during its hand-over, so the number is
-     * small to keep each hand-over short.
+     * small to keep each hand-over short. It grows with the number of streams, so that a shutdown can finish in time.
      */
-    private static final int DRAIN_PARALLELISM = 2;
+    private static final int DRAIN_PARALLELISM_MIN = 2;
+
+    private static final int DRAIN_PARALLELISM_MAX = 64;
+    private static final int STREAMS_PER_PARALLEL_DRAIN = 100;
 
     private final OwnershipTables tables;
     private final Namespace namespace;
@@ -147,7 +150,7 @@ public final class StreamTransfers {
     }
 
     /**
-     * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that no proxy accepts
+     * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that is idle, or that no proxy accepts,
      * is released. A stream that is being opened is handed over once it is open; the returned promise does not wait for
      * such streams.
      */
@@ -160,21 +163,20 @@ public final class StreamTransfers {
                     .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
                             .map(stream -> new Entry(table, stream))
                             .toList()))
-                    .thenCompose(owned ->
-                            Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned))
+                    .thenCompose(owned -> Async.forEachWhile(
+                            loop, owned, parallelism(owned.size()), () -> draining, this::handOverIfOwned))
                     .thenCompose(handedOver -> participants);
         });
     }
 
-    private Promise<String> handOverIfOwned(Entry entry) {
+    /** Returns how many streams are moved at a time, of {@code count} in all. */
+    static int parallelism(int count) {
+        return Math.max(DRAIN_PARALLELISM_MIN, Math.min(DRAIN_PARALLELISM_MAX, count / STREAMS_PER_PARALLEL_DRAIN));
+    }
+
+    private Promise<Void> handOverIfOwned(Entry entry) {
         OwnershipTable table = entry.table();
-        OwnedStream stream = entry.stream();
-        return Async.on(
-                table.loop(),
-                () -> stream.state == State.OWNED
-                        ? table.handOver(stream, placement.othersFor(stream.name))
-                                .recover(StreamException.Owned.class, other -> "")
-                        : table.loop().completed(""));
+        return Async.on(table.loop(), () -> table.giveUp(entry.stream(), placement.othersFor(entry.stream().name)));
     }
 
     private void setDraining(boolean next) {

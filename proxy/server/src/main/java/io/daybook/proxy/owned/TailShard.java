@@ -1,6 +1,7 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.Records;
 import io.daybook.stream.StreamException;
@@ -33,11 +34,12 @@ final class TailShard {
     /**
      * The limit for the buffered records of all shards together.
      *
+     * @param streams accounts for the followers and the state of their streams
      * @param usedBytes the current total
      * @param shards the number of shards
      * @param onExceeded makes all shards shrink
      */
-    record Budget(long bytesMax, AtomicLong usedBytes, int shards, Runnable onExceeded) {}
+    record Budget(StreamMemory streams, long bytesMax, AtomicLong usedBytes, int shards, Runnable onExceeded) {}
 
     TailShard(Loop loop, OwnedMetrics metrics, Budget budget) {
         this.loop = loop;
@@ -54,6 +56,7 @@ final class TailShard {
         private @Nullable SharedTail tail;
         private @Nullable Throwable failure;
         private int followers;
+        private boolean charged;
 
         private FollowedStream(String key) {
             this.key = key;
@@ -126,8 +129,19 @@ final class TailShard {
         return stored ? id + " stored" : id.toString();
     }
 
+    /** Adds a follower. If there is no memory for it, the result has a failure. */
     FollowedStream join(StreamId id, boolean stored) {
-        FollowedStream followed = streams.computeIfAbsent(key(id, stored), FollowedStream::new);
+        String key = key(id, stored);
+        FollowedStream followed = streams.get(key);
+        if (!budget.streams()
+                .tryFollow(StreamMemory.FOLLOWER_BYTES + (followed == null ? StreamMemory.FOLLOWED_BYTES : 0))) {
+            followed = new FollowedStream(key);
+            followed.failure = budget.streams().rejection();
+        } else if (followed == null) {
+            followed = new FollowedStream(key);
+            followed.charged = true;
+            streams.put(key, followed);
+        }
         followed.followers++;
         metrics.followers.add(1);
         return followed;
@@ -135,6 +149,11 @@ final class TailShard {
 
     void leave(FollowedStream followed) {
         metrics.followers.add(-1);
+        if (followed.charged) {
+            budget.streams()
+                    .releaseFollowed(
+                            StreamMemory.FOLLOWER_BYTES + (followed.followers == 1 ? StreamMemory.FOLLOWED_BYTES : 0));
+        }
         if (--followed.followers == 0) {
             streams.remove(followed.key, followed);
             SharedTail tail = followed.tail;

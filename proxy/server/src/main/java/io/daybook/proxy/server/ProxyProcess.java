@@ -134,11 +134,9 @@ public final class ProxyProcess implements AutoCloseable {
         SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout, loop);
         AccessStore access = new AccessStore(store, binding.resolve().join(), loop);
 
-        // Decoding many offsets on a loop of the streams would delay appends.
-        ThreadLoop groupLoop = config.proxy().kafka().on() ? ThreadLoop.start("db-lag", SystemClock.INSTANCE) : null;
-        if (groupLoop != null) {
-            closers.push(groupLoop::close);
-        }
+        // Decoding many offsets or scanning many streams on a loop of the streams would delay appends.
+        ThreadLoop lagLoop = ThreadLoop.start("db-lag", SystemClock.INSTANCE);
+        closers.push(lagLoop::close);
 
         // The ports are bound first, because the namespace publishes their addresses.
         ProxyServer server = ProxyServer.listen(config.proxy());
@@ -154,7 +152,7 @@ public final class ProxyProcess implements AutoCloseable {
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
         GroupSource groups;
         try {
-            groups = groupLoop == null ? GroupSource.NONE : openGroups(namespace, groupLoop);
+            groups = config.proxy().kafka().on() ? openGroups(namespace, lagLoop) : GroupSource.NONE;
             if (kafka != null) {
                 claimNodeId(namespace, server.url(), kafka, config.client().sessionTimeout(), loop);
             }
@@ -170,8 +168,8 @@ public final class ProxyProcess implements AutoCloseable {
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start(config.rewriteRate());
-        NamespaceMetrics namespaceMetrics =
-                new NamespaceMetrics(namespace, groups, published.namespace(), config.scan(), janitor::isActive, loop);
+        NamespaceMetrics namespaceMetrics = new NamespaceMetrics(
+                namespace, groups, published.namespace(), config.scan(), janitor::isActive, lagLoop);
         closers.push(namespaceMetrics::close);
         namespaceMetrics.start();
         server.export(namespaceMetrics);

@@ -227,7 +227,7 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     private void begin(Namespace streams, GroupSource groups, Loops loops) {
-        OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loops);
+        OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, memory.streams(), loops);
         ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
         streams.metrics()

@@ -2,6 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.proxy.owned.TailWait;
@@ -13,7 +14,6 @@ import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -42,12 +42,14 @@ public final class CursorOperations {
     private static final Duration STALE_HOLDER_WAIT = STALE_AFTER.plusSeconds(10);
 
     private final StreamRequests requests;
+    private final MetadataCache cache;
     private final Loop loop;
     private final Dispatcher dispatcher;
     private final SerialQueues commits;
 
     CursorOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.requests = serving.streams();
+        this.cache = serving.namespace().cache();
         this.loop = serving.loop();
         this.dispatcher = dispatcher;
         this.commits = new SerialQueues(loop);
@@ -192,7 +194,7 @@ public final class CursorOperations {
      */
     private CompletableFuture<StreamCursor> acquireBriefly(
             LogStream stream, String cursor, boolean takeOver, Cleanup cleanup) {
-        return find(stream, cursor).thenCompose(existing -> {
+        return stream.findCursor(cursor).thenCompose(existing -> {
             CursorOptions options = CursorOptions.DEFAULT
                     .withLease(COMMIT_LEASE)
                     .withTakeOver(takeOver)
@@ -221,7 +223,7 @@ public final class CursorOperations {
     }
 
     private static CompletableFuture<CursorStatus> get(LogStream stream, String cursor) {
-        return find(stream, cursor)
+        return stream.findCursor(cursor)
                 .thenCombine(
                         stream.tail(),
                         (found, tail) -> status(
@@ -231,18 +233,12 @@ public final class CursorOperations {
                                 tail));
     }
 
-    private static CompletableFuture<Optional<CursorInfo>> find(LogStream stream, String cursor) {
-        return stream.cursors()
-                .thenApply(cursors -> cursors.stream()
-                        .filter(each -> each.name().equals(cursor))
-                        .findFirst());
-    }
-
     private static CursorStatus status(CursorInfo cursor, long tail) {
         return new CursorStatus(cursor, Math.max(0, tail - cursor.offset()));
     }
 
     private CompletableFuture<LogStream> open(StreamRef stream) {
-        return requests.open(stream.name(), stream.idOrZero());
+        return requests.open(stream.name(), stream.idOrZero())
+                .thenApply(found -> cache.stream(found.name(), found.id()));
     }
 }

@@ -2,8 +2,10 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.RecentDemand;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
@@ -35,6 +37,7 @@ final class PageReader {
     private static final Duration MIN_OFFSET_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
+    private static final int NEAR_TAIL_RECORDS = 100;
 
     private final LogStream stream;
     private final PageQuery query;
@@ -60,23 +63,23 @@ final class PageReader {
      * Reads the page. If the start position is beyond the tail, this method waits briefly: records may already have
      * been acknowledged to the client, while the bookies have not yet received the new LAC (last add confirmed).
      */
-    CompletableFuture<Page> read() {
+    CompletableFuture<Page> read(View view) {
         StartPosition from = query.from();
-        return readOnce()
+        return readOnce(view)
                 .exceptionallyCompose(failure -> TailWait.isBeyondTail(failure, from)
                         ? await(
                                         from.value(),
                                         from.value() <= query.minOffset()
                                                 ? minOffsetTimeout()
                                                 : TailWait.CONFIRMATION_DELAY)
-                                .thenCompose(reached -> readOnce())
+                                .thenCompose(reached -> readAgain(view))
                         : CompletableFuture.failedFuture(failure))
                 .thenCompose(page -> page.tail() >= query.minOffset()
                         ? CompletableFuture.completedFuture(page)
-                        : readAtMinOffset(page.tail()));
+                        : readAtMinOffset(view, page.tail()));
     }
 
-    private CompletableFuture<Page> readAtMinOffset(long tail) {
+    private CompletableFuture<Page> readAtMinOffset(View view, long tail) {
         memory.reservation().release();
         return await(query.minOffset(), minOffsetTimeout()).thenCompose(reached -> {
             if (!reached) {
@@ -85,7 +88,7 @@ final class PageReader {
                         "stream %s has not reached offset %d yet: the tail is at %d"
                                 .formatted(stream.name(), query.minOffset(), tail));
             }
-            return readOnce();
+            return readAgain(view);
         });
     }
 
@@ -102,24 +105,57 @@ final class PageReader {
                 });
     }
 
-    private CompletableFuture<Page> readOnce() {
+    private CompletableFuture<Page> readAgain(View view) {
+        return view.latest().thenCompose(this::readOnce);
+    }
+
+    private CompletableFuture<Page> readOnce(View view) {
+        CompletableFuture<Page> read = startsAtTail(view)
+                ? CompletableFuture.completedFuture(new Page(stream.id(), Records.NONE, view.tail(), view.tail()))
+                : readRecords(view);
+        return read.thenCompose(page -> {
+            serving.countDelivered(stream.id(), page.records());
+            return page.records().equals(Records.NONE)
+                            && page.next() == page.tail()
+                            && !query.maxWait().isZero()
+                    ? awaitRecords(page.next())
+                    : CompletableFuture.completedFuture(page);
+        });
+    }
+
+    /** An empty poll needs neither a reader nor memory. */
+    private boolean startsAtTail(View view) {
+        StartPosition from = query.from();
+        return from.kind() == StartPosition.Kind.TAIL
+                || (from.kind() == StartPosition.Kind.OFFSET && from.value() == view.tail());
+    }
+
+    private CompletableFuture<Page> readRecords(View view) {
+        RecentDemand demand = memory.reservation().budget().demand();
+        // Readers of the newest records are counted apart from those that replay the same stream.
+        long client = 2 * stream.id().value() + (startsNearTail(view) ? 1 : 0);
+        boolean light = demand.add(client, 0);
+        readerMemory.expedite(light);
+        memory.reservation().expedite(light);
         return reserve(readerMemory, ProxyMemory.READER_BYTES)
-                .thenCompose(reserved -> stream.openReader(query.from(), query.options()))
+                .thenCompose(reserved -> view.openReader(query.from(), query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
-                    return stream.tail()
-                            .thenCompose(tail -> new PageBuilder(reader, tail).read())
-                            .whenComplete((page, failure) -> reader.close());
+                    return new PageBuilder(reader, view.tail()).read().whenComplete((page, failure) -> reader.close());
                 })
-                .whenComplete((page, failure) -> readerMemory.release())
-                .thenCompose(page -> {
-                    serving.countDelivered(stream.id(), page.records());
-                    return page.records().equals(Records.NONE)
-                                    && page.next() == page.tail()
-                                    && !query.maxWait().isZero()
-                            ? awaitRecords(page.next())
-                            : CompletableFuture.completedFuture(page);
+                .whenComplete((page, failure) -> {
+                    readerMemory.release();
+                    demand.add(client, memory.reservation().bytes());
                 });
+    }
+
+    private boolean startsNearTail(View view) {
+        StartPosition from = query.from();
+        return switch (from.kind()) {
+            case OFFSET -> view.tail() - from.value() <= NEAR_TAIL_RECORDS;
+            case LAST -> from.value() <= NEAR_TAIL_RECORDS;
+            default -> false;
+        };
     }
 
     /**
@@ -142,7 +178,7 @@ final class PageReader {
         });
     }
 
-    /** Collects records up to the tail as it was when the reader was opened. */
+    /** Collects records up to the tail as it was when the request arrived. */
     private final class PageBuilder {
         private final StreamReader reader;
         private final long tail;

@@ -1,27 +1,31 @@
 package io.daybook.proxy.service;
 
+import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
-import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.proxy.owned.SharedTails;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations that read records. Any proxy serves them from the bookies. See {@link StreamService} for what all
+ * The operations that read records. Any proxy serves them from the bookies and its {@link MetadataCache}. See {@link StreamService} for what all
  * operations have in common.
  */
 public final class ReadOperations {
-    private final StreamRequests requests;
+    private final MetadataCache metadata;
     private final ProxyComponents serving;
     private final Dispatcher dispatcher;
 
     ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
-        this.requests = serving.streams();
+        this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
     }
@@ -35,7 +39,8 @@ public final class ReadOperations {
     public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
-            return open(stream).thenCompose(found -> new PageReader(found, query, memory, serving, cleanup).read());
+            return view(stream)
+                    .thenCompose(view -> new PageReader(view.stream(), query, memory, serving, cleanup).read(view));
         });
     }
 
@@ -57,22 +62,37 @@ public final class ReadOperations {
             Caller caller, StreamRef stream, FollowQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             int limit = ServiceLimits.records(query.limit());
-            return open(stream)
-                    .thenCompose(found -> end(found, query)
-                            .thenCompose(until -> serving.tails()
-                                    .open(found, query.from(), query.options(), memory)
-                                    .thenApply(reader -> {
-                                        cleanup.add(reader);
-                                        return new LiveReader(found, reader, limit, query.bytesMax(), until);
-                                    })));
+            return view(stream)
+                    .thenCompose(view -> serving.tails()
+                            .open(view.stream(), query.from(), query.options(), memory)
+                            .thenApply(reader -> {
+                                cleanup.add(reader);
+                                return new LiveReader(view.stream(), reader, limit, query.bytesMax(), end(view, query));
+                            }));
         });
     }
 
-    private static CompletableFuture<Long> end(LogStream stream, FollowQuery query) {
+    private static long end(View view, FollowQuery query) {
         long until = query.until().orElse(Long.MAX_VALUE);
-        return query.toTail()
-                ? stream.tail().thenApply(tail -> Math.min(tail, until))
-                : CompletableFuture.completedFuture(until);
+        return query.toTail() ? Math.min(view.tail(), until) : until;
+    }
+
+    /**
+     * Returns a stream that the adapter has authorized and identified itself, such as a partition. Its reads share this proxy's
+     * cache.
+     */
+    public LogStream stream(StreamRef stream) {
+        return metadata.stream(stream.name(), stream.id().orElseThrow());
+    }
+
+    /** Returns a follower of a {@link #stream} at an offset that is known to be valid. The adapter closes it. */
+    public StreamReader follow(LogStream stream, long offset, ReaderOptions options, ResponseMemory memory) {
+        return serving.tails().follow(stream, offset, options, memory);
+    }
+
+    /** Returns the current head and tail of the stream of such a follower. */
+    public SharedTails.Progress progress(StreamReader follower) {
+        return SharedTails.progress(follower);
     }
 
     /** Resolves a position to its current offset, and returns the result as a position token. */
@@ -81,8 +101,8 @@ public final class ReadOperations {
                 caller,
                 Action.READ,
                 stream,
-                cleanup -> open(stream)
-                        .thenCompose(found -> found.openReader(position))
+                cleanup -> view(stream)
+                        .thenCompose(view -> view.openReader(position, ReaderOptions.DEFAULT))
                         .thenApply(reader -> {
                             try (reader) {
                                 return reader.position();
@@ -95,7 +115,11 @@ public final class ReadOperations {
      * milliseconds behind {@link WriteOperations#tail}.
      */
     public CompletableFuture<TailInfo> committedTail(Caller caller, StreamRef stream) {
-        return dispatcher.run(caller, Action.TAIL, stream, cleanup -> committedTail(open(stream)));
+        return dispatcher.run(
+                caller,
+                Action.TAIL,
+                stream,
+                cleanup -> committedTail(view(stream).thenApply(View::stream)));
     }
 
     static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
@@ -103,7 +127,7 @@ public final class ReadOperations {
                 .thenApply(info -> new TailInfo(info.tail(), OptionalLong.of(info.head()), info.sealed()));
     }
 
-    private CompletableFuture<LogStream> open(StreamRef stream) {
-        return requests.open(stream.name(), stream.idOrZero());
+    private CompletableFuture<View> view(StreamRef stream) {
+        return metadata.view(stream.name(), stream.idOrZero());
     }
 }

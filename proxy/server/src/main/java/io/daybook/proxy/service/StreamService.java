@@ -33,7 +33,7 @@ public final class StreamService {
      */
     public StreamService(ProxyComponents serving, Forwarder forwarder) {
         Dispatcher dispatcher = new Dispatcher(serving.namespace());
-        OwnerRouter router = new OwnerRouter(serving.owned());
+        OwnerRouter router = new OwnerRouter(serving);
         this.streams = new StreamOperations(serving, dispatcher);
         this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);

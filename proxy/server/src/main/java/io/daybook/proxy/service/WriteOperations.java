@@ -179,7 +179,19 @@ public final class WriteOperations {
             case TRUNCATE -> Action.TRUNCATE;
             case SEAL -> Action.SEAL;
         };
-        return dispatcher.run(caller, action, stream, cleanup -> route(caller, stream, command));
+        return dispatcher.run(
+                caller,
+                action,
+                stream,
+                cleanup -> action == Action.FENCE
+                        ? route(caller, stream, command)
+                        : identify(stream).thenCompose(found -> route(caller, found, command)));
+    }
+
+    /** Looks a name up. A writer without a segment can seal or truncate without noticing that it has lost the name. */
+    private CompletableFuture<StreamRef> identify(StreamRef stream) {
+        return owned.identify(new Target(stream.name(), stream.idOrZero(), ""), 0)
+                .thenApply(found -> StreamRef.of(found.name(), new StreamId(found.id())));
     }
 
     private CompletableFuture<Long> route(Caller caller, StreamRef stream, WriterCommand command) {
@@ -233,6 +245,7 @@ public final class WriteOperations {
                 caller,
                 Action.SEAL,
                 stream,
-                cleanup -> router.route(caller, stream, 0, owned::sealAndDescribe, forwarder::seal));
+                cleanup -> identify(stream)
+                        .thenCompose(found -> router.route(caller, found, 0, owned::sealAndDescribe, forwarder::seal)));
     }
 }

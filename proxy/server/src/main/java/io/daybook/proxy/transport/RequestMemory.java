@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.stream.StreamMessage;
 import com.linecorp.armeria.common.stream.SubscriptionOption;
 import com.linecorp.armeria.server.HttpService;
@@ -112,8 +113,17 @@ public final class RequestMemory {
     }
 
     private boolean tryResize(long bytes) {
+        if (bytes > Math.max(size, FREE_BYTES)) {
+            reservation.expedite(reservation.budget().demand().add(client(), bytes - size));
+        }
         size = bytes;
         return reservation.tryResize(bytes <= FREE_BYTES ? 0 : COPIES * bytes);
+    }
+
+    /** An HTTP client may use many connections, but its path names a stream. All gRPC clients share a few paths. */
+    private Object client() {
+        MediaType type = context.request().contentType();
+        return type != null && type.subtype().startsWith("grpc") ? context.remoteAddress() : context.path();
     }
 
     /**

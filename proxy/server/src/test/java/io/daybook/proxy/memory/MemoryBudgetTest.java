@@ -25,6 +25,43 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void servesALightClientFromTheSpareMemory() {
+        Reservation full = holding(100);
+        CompletableFuture<Boolean> heavy = budget.newReservation().reserve(50, LONG, loop);
+        Reservation light = budget.newReservation();
+        Reservation next = budget.newReservation();
+        light.expedite(true);
+        next.expedite(true);
+
+        assertThat(light.tryResize(6)).isTrue();
+        assertThat(next.tryResize(1)).as("the spare memory is in use").isFalse();
+
+        full.resize(50);
+        assertThat(world.await(heavy))
+                .as("the spare memory takes nothing from others")
+                .isTrue();
+        light.close();
+        assertThat(next.tryResize(1)).isTrue();
+        next.close();
+        assertThat(budget.used()).isEqualTo(100);
+    }
+
+    @Test
+    void tellsLightClientsFromHeavyOnesUntilTheyPause() {
+        RecentDemand demand = budget.demand();
+        for (int i = 0; i < 128; i++) {
+            assertThat(demand.add("greedy-" + i, RecentDemand.LIGHT_BYTES_MAX + 1))
+                    .isFalse();
+        }
+        assertThat(demand.add("quiet", 10_000)).isTrue();
+
+        world.runFor(RecentDemand.WINDOW);
+        assertThat(demand.add("greedy-0", 0)).isFalse();
+        world.runFor(RecentDemand.WINDOW);
+        assertThat(demand.add("greedy-0", 0)).isTrue();
+    }
+
+    @Test
     void servesWaitersInArrivalOrder() {
         Reservation first = holding(50);
         holding(40);

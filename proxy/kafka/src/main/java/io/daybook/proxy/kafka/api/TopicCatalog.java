@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.api;
 import io.daybook.stream.StreamException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -27,6 +28,14 @@ public interface TopicCatalog {
     /** Discards what is cached about a topic, after a change or after a failure that shows the entry to be outdated. */
     void invalidate(String name);
 
-    /** Registers a callback that runs, on any thread, after topics may have been created, grown or deleted. */
+    /** Registers a callback that runs, on any thread, after unknown topics may have been created, grown or deleted. */
     void onChange(Runnable callback);
+
+    /** Registers a callback that receives, on any thread, the name of a topic that may have been created, grown or deleted. */
+    default void onTopicChange(Consumer<String> callback) {}
+
+    /** Returns whether the callbacks miss no change. */
+    default boolean reportsAllChanges() {
+        return false;
+    }
 }

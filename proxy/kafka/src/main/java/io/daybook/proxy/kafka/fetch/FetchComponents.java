@@ -1,8 +1,14 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
-import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.service.ReadOperations;
 
 /** The components that the fetches of all connections share. */
 record FetchComponents(
-        PartitionStreams streams, LatestOffsets latest, SharedTails tails, ConvertedBatches converted, Clock clock) {}
+        PartitionStreams streams,
+        LatestOffsets latest,
+        ReadOperations reads,
+        MemoryBudget responses,
+        ConvertedBatches converted,
+        Clock clock) {}

@@ -5,7 +5,6 @@ import io.daybook.base.time.Clock;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ResponseMemory;
-import io.daybook.proxy.owned.SharedTails;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
@@ -120,7 +119,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         this.clock = components.clock();
         this.openedNanos = clock.nanos();
         this.usedNanos = openedNanos;
-        this.responses = components.tails().memory().responses();
+        this.responses = components.responses();
         this.buffer = new BatchBuffer(position, components.converted(), responses.newReservation());
         locate(openedNanos);
     }
@@ -175,7 +174,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private void replaceSource() {
         Reservation memory = responses.newReservation();
         StreamReader follower =
-                components.tails().follow(stream, buffer.end(), STORED, new ResponseMemory(memory, record -> 0));
+                components.reads().follow(stream, buffer.end(), STORED, new ResponseMemory(memory, record -> 0));
         closeSource();
         source = new Source(follower, memory);
     }
@@ -239,7 +238,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     private void onRecords(Source from, Records records) {
-        int sharers = SharedTails.progress(from.follower).sharers();
+        int sharers = components.reads().progress(from.follower).sharers();
         buffer.add(records.batches(), sharers > 1);
         from.memory.release();
         from.reading = false;
@@ -257,7 +256,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private void refreshOffsets() {
         Source current = source;
         if (current != null) {
-            SharedTails.Progress progress = SharedTails.progress(current.follower);
+            var progress = components.reads().progress(current.follower);
             head = Math.max(head, progress.head());
             tail = Math.max(Math.max(tail, head), progress.tail());
         }

@@ -1,15 +1,13 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
-import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.ReadOperations;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.TopicPartition;
@@ -24,11 +22,11 @@ final class PartitionStreams {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionStreams.class);
 
     private final TopicCatalog catalog;
-    private final Namespace namespace;
+    private final ReadOperations reads;
 
-    PartitionStreams(TopicCatalog catalog, Namespace namespace) {
+    PartitionStreams(TopicCatalog catalog, ReadOperations reads) {
         this.catalog = catalog;
-        this.namespace = namespace;
+        this.reads = reads;
     }
 
     /** Finds a topic on which {@code caller} may perform {@code action}. A denial is reported immediately. */
@@ -47,8 +45,7 @@ final class PartitionStreams {
         if (partition == null) {
             throw new UnknownTopicOrPartitionException("topic %s has no partition %d".formatted(topic.name(), index));
         }
-        StreamRef stream = partition.stream();
-        return namespace.stream(stream.name(), stream.id().orElseThrow(), OptionalLong.empty());
+        return reads.stream(partition.stream());
     }
 
     /**

@@ -265,7 +265,7 @@ final class PendingFetch {
 
     private void finish() {
         topics.forEach(this::recheckPermission);
-        try (Reservation memory = components.tails().memory().responses().newReservation()) {
+        try (Reservation memory = components.responses().newReservation()) {
             takeRecords(reserve(memory));
             FetchResponseData data = new FetchResponseData();
             topics.forEach((name, partitions) -> data.responses()

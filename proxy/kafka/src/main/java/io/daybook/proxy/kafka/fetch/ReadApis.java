@@ -14,14 +14,15 @@ public final class ReadApis {
     /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}. */
     public static void register(
             ApiRegistry apis, TopicCatalog catalog, StreamService service, ProxyComponents components) {
-        PartitionStreams streams = new PartitionStreams(catalog, components.namespace());
+        PartitionStreams streams = new PartitionStreams(catalog, service.reads());
         LatestOffsets latest = new LatestOffsets(service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
         FetchComponents shared = new FetchComponents(
                 streams,
                 latest,
-                components.tails(),
+                service.reads(),
+                service.memory().responses(),
                 converted,
                 components.loop().clock());
         apis.add(ApiKeys.FETCH, 4, 12, request -> {

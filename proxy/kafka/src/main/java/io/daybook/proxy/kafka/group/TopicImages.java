@@ -5,11 +5,14 @@ import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -40,6 +43,8 @@ final class TopicImages {
     /** The pause after a listing, as a multiple of its duration. This bounds the load in a large, busy namespace. */
     private static final int PAUSE_FACTOR = 4;
 
+    private static final int NAMES_PER_REFRESH_MAX = 500;
+
     private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
 
     /** Bounds the delay of a change that the catalog did not report. */
@@ -50,6 +55,7 @@ final class TopicImages {
     private final CoordinatorThread executor;
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
+    private final Set<String> changedNames = new LinkedHashSet<>();
     private boolean outdated;
     private boolean refreshing;
     private boolean failing;
@@ -63,8 +69,16 @@ final class TopicImages {
 
     void start() {
         catalog.onChange(() -> executor.execute(this::onOutdated));
+        catalog.onTopicChange(name -> executor.execute(() -> {
+            changedNames.add(name);
+            refreshIfOutdated();
+        }));
         executor.execute(this::onOutdated);
-        executor.repeat(REFRESH_INTERVAL, this::onOutdated);
+        executor.repeat(REFRESH_INTERVAL, () -> {
+            if (!catalog.reportsAllChanges()) {
+                onOutdated();
+            }
+        });
     }
 
     /** Returns a future that completes once the coordinator has received all topics for the first time. */
@@ -88,15 +102,22 @@ final class TopicImages {
     }
 
     private void refreshIfOutdated() {
-        if (refreshing || !outdated) {
+        if (refreshing || (!outdated && changedNames.isEmpty())) {
             return;
         }
         refreshing = true;
-        outdated = false;
         long startNanos = Time.SYSTEM.nanoseconds();
-        catalog.all()
+        boolean all = outdated;
+        List<String> names = changedNames.stream()
+                .limit(all ? Long.MAX_VALUE : NAMES_PER_REFRESH_MAX)
+                .toList();
+        names.forEach(changedNames::remove);
+        outdated = false;
+        (all ? catalog.all() : find(names))
                 .thenComposeAsync(
-                        topics -> findRemoved(topics)
+                        topics -> findRemoved(
+                                        topics,
+                                        all ? image.topics().topicsById().values() : known(names))
                                 .thenAcceptAsync(
                                         removed -> {
                                             // Removals are a delta of their own, because a renamed topic is added with
@@ -108,6 +129,27 @@ final class TopicImages {
                         executor)
                 .whenCompleteAsync(
                         (updated, failure) -> onRefreshed(Time.SYSTEM.nanoseconds() - startNanos, failure), executor);
+    }
+
+    /** Omits the topics that do not exist. */
+    private CompletableFuture<List<Topic>> find(List<String> names) {
+        List<CompletableFuture<Optional<Topic>>> reads = names.stream()
+                .map(name -> catalog.topic(name)
+                        .thenApply(Optional::of)
+                        .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.NotFound
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : CompletableFuture.failedFuture(failure)))
+                .toList();
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all ->
+                        reads.stream().flatMap(read -> read.join().stream()).toList());
+    }
+
+    private List<TopicImage> known(List<String> names) {
+        return names.stream()
+                .map(image.topics()::getTopic)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     private void onRefreshed(long elapsedNanos, @Nullable Throwable failure) {
@@ -136,11 +178,17 @@ final class TopicImages {
      * Returns the ids of the topics in the image that no longer exist under their name. A removal deletes offsets, so
      * absence from the listing is not enough: a listing also omits new topics, and those with unreadable metadata.
      */
-    private CompletableFuture<List<Uuid>> findRemoved(List<Topic> listed) {
+    private CompletableFuture<List<Uuid>> findRemoved(List<Topic> listed, Collection<TopicImage> candidates) {
         Map<Uuid, String> names = new HashMap<>();
         listed.forEach(topic -> names.put(topic.id(), topic.name()));
         Map<Uuid, CompletableFuture<Boolean>> checks = new HashMap<>();
-        for (TopicImage known : image.topics().topicsById().values()) {
+        // A renamed topic can be found under its new name before its old name is reported.
+        Set<TopicImage> checked = new HashSet<>(candidates);
+        listed.stream()
+                .map(topic -> image.topics().getTopic(topic.id()))
+                .filter(Objects::nonNull)
+                .forEach(checked::add);
+        for (TopicImage known : checked) {
             if (!known.name().equals(names.get(known.id()))) {
                 catalog.invalidate(known.name());
                 checks.put(

@@ -1,10 +1,12 @@
 package io.daybook.proxy.kafka.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
 import io.daybook.proxy.kafka.api.Topic;
@@ -12,12 +14,19 @@ import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,11 +34,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Caches the topics. The absence of a topic is not cached, so a topic that was created through another proxy is found
- * immediately.
+ * immediately. If the namespace reports all changes, a topic is read again only after a change of its name or its partition 0, and a
+ * change of another partition updates only that one. Otherwise topics expire.
  *
  * <p>Thread safety: thread-safe.
  */
-final class CachingTopicCatalog implements TopicCatalog {
+final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener {
     /** The maximum age of a topic that is requested by name or id. */
     static final Duration MAX_AGE = Duration.ofSeconds(1);
 
@@ -40,10 +50,15 @@ final class CachingTopicCatalog implements TopicCatalog {
     static final int READ_PARALLELISM = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(CachingTopicCatalog.class);
-    private static final int TOPICS_MAX = 100_000;
+
+    /** A topic with one partition takes about 1 KiB. */
+    private static final long TOPICS_MAX = Runtime.getRuntime().maxMemory() / (8 << 10);
+
+    private static final Duration NO_MAX_AGE = Duration.ofDays(3_650);
     private static final Duration IDLE_EXPIRY = Duration.ofHours(1);
 
     private final Topics store;
+    private final @Nullable MetadataCache events;
     private final Loop loop;
     private final Cache<String, RefreshingValue<Topic>> topics;
     private final Cache<Uuid, String> namesById;
@@ -51,19 +66,52 @@ final class CachingTopicCatalog implements TopicCatalog {
     private final AtomicLong changes = new AtomicLong();
     private final List<Runnable> callbacks = new CopyOnWriteArrayList<>();
 
+    private final List<Consumer<String>> topicCallbacks = new CopyOnWriteArrayList<>();
+    private final Map<StreamId, Place> partitions = new ConcurrentHashMap<>();
+
+    /** For each read in flight, the streams that have changed since it began. It may turn out that they belong to its topic. */
+    private final Map<Object, Set<StreamId>> changedDuringReads = new ConcurrentHashMap<>();
+
+    /** A partition of a cached topic. */
+    private record Place(String topic, int index) {}
+
+    /** Creates a catalog whose topics expire. */
     CachingTopicCatalog(Topics store, Loop loop) {
+        this(store, null, loop);
+    }
+
+    /** @param events the source of the events that this catalog receives as a listener */
+    CachingTopicCatalog(Topics store, @Nullable MetadataCache events, Loop loop) {
+        this.events = events;
         this.store = store;
         this.loop = loop;
-        this.topics = newCache(loop);
-        this.namesById = newCache(loop);
+        this.topics = cacheBuilder(loop)
+                .<String, RefreshingValue<Topic>>removalListener(
+                        (name, value, cause) -> forgetPartitions(value == null ? null : value.peek()))
+                .build();
+        this.namesById = cacheBuilder(loop).build();
         this.names = new RefreshingValue<>(store::names, loop);
     }
 
-    private static <K, V> Cache<K, V> newCache(Loop loop) {
-        return Caches.builder(loop.clock())
-                .maximumSize(TOPICS_MAX)
-                .expireAfterAccess(IDLE_EXPIRY)
-                .build();
+    private static Caffeine<Object, Object> cacheBuilder(Loop loop) {
+        return Caches.builder(loop.clock()).maximumSize(TOPICS_MAX).expireAfterAccess(IDLE_EXPIRY);
+    }
+
+    @Override
+    public boolean reportsAllChanges() {
+        return events != null && events.reportsAllChanges();
+    }
+
+    private Duration effective(Duration maxAge) {
+        return reportsAllChanges() ? NO_MAX_AGE : maxAge;
+    }
+
+    private void forgetPartitions(@Nullable Topic topic) {
+        if (topic != null) {
+            topic.partitions()
+                    .forEach(each ->
+                            partitions.remove(each.stream().id().orElseThrow(), new Place(topic.name(), each.index())));
+        }
     }
 
     @Override
@@ -82,16 +130,28 @@ final class CachingTopicCatalog implements TopicCatalog {
             }
             cached = topics.get(name, absent -> new RefreshingValue<>(() -> read(name), loop));
         }
-        return cached.get(maxAge, changes.get());
+        return cached.get(effective(maxAge), changes.get());
     }
 
     private CompletableFuture<Topic> read(String name) {
+        Object read = new Object();
+        Set<StreamId> changed = ConcurrentHashMap.newKeySet();
+        changedDuringReads.put(read, changed);
         return store.find(name)
                 .thenApply(CachingTopicCatalog::toTopic)
                 .thenApply(topic -> {
                     namesById.put(topic.id(), name);
+                    forgetPartitions(peek(name));
+                    for (Topic.Partition each : topic.partitions()) {
+                        StreamId id = each.stream().id().orElseThrow();
+                        partitions.put(id, new Place(name, each.index()));
+                        if (changed.contains(id)) {
+                            onStreamChanged(id);
+                        }
+                    }
                     return topic;
                 })
+                .whenComplete((topic, failure) -> changedDuringReads.remove(read))
                 .exceptionallyCompose(failure -> {
                     if (!isMissing(failure)) {
                         return CompletableFuture.failedFuture(failure);
@@ -162,7 +222,7 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     /** Returns the sorted names of all topics. */
     CompletableFuture<List<String>> names() {
-        return names.get(LIST_MAX_AGE, changes.get());
+        return names.get(effective(LIST_MAX_AGE), changes.get());
     }
 
     @Override
@@ -204,6 +264,65 @@ final class CachingTopicCatalog implements TopicCatalog {
     void onNamesChanged() {
         invalidateAll();
         callbacks.forEach(Runnable::run);
+    }
+
+    @Override
+    public void onUnknownChanges() {
+        onNamesChanged();
+    }
+
+    @Override
+    public void onNameChanged(String stream) {
+        // A further partition has the name of its topic, a slash and its index.
+        String name = stream.split("/", 2)[0];
+        if (Topics.isValidName(name)) {
+            invalidate(name);
+            names.invalidate();
+            topicCallbacks.forEach(callback -> callback.accept(name));
+        }
+    }
+
+    @Override
+    public void onStreamChanged(StreamId id) {
+        changedDuringReads.values().forEach(changed -> changed.add(id));
+        Place place = partitions.get(id);
+        RefreshingValue<Topic> cached = place == null ? null : topics.policy().getIfPresentQuietly(place.topic());
+        if (place == null || cached == null) {
+            return;
+        }
+        if (place.index() == 0 || events == null) {
+            cached.invalidate();
+            return;
+        }
+        cached.afterRead(() -> events.owner(Topics.streamName(place.topic(), place.index()), id)
+                .whenComplete((owner, failure) -> {
+                    if (failure != null) {
+                        cached.invalidate();
+                    } else {
+                        cached.update(topic -> withOwner(
+                                topic,
+                                place.index(),
+                                id,
+                                owner.map(StreamOwner::address).orElse("")));
+                    }
+                }));
+    }
+
+    private static Topic withOwner(Topic topic, int index, StreamId id, String owner) {
+        Topic.Partition before = topic.partition(index);
+        if (before == null
+                || !before.stream().id().orElseThrow().equals(id)
+                || before.owner().equals(owner)) {
+            return topic;
+        }
+        List<Topic.Partition> all = new ArrayList<>(topic.partitions());
+        all.set(index, new Topic.Partition(index, before.stream(), owner));
+        return new Topic(topic.name(), topic.id(), topic.config(), Collections.unmodifiableList(all));
+    }
+
+    @Override
+    public void onTopicChange(Consumer<String> callback) {
+        topicCallbacks.add(callback);
     }
 
     @Override

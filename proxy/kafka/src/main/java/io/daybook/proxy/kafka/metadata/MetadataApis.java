@@ -4,6 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ApiRegistry;
@@ -11,10 +12,8 @@ import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamTransfers;
-import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.wire.Redirects;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -28,7 +27,7 @@ public final class MetadataApis implements AutoCloseable {
     private final RegisteredBrokers brokers;
     private final Loop loop;
     private final ProcessRegistry.Subscription proxiesWatch;
-    private final CompletableFuture<Void> namesWatch;
+    private final ProcessRegistry.Subscription changes;
 
     /**
      * Starts to watch the proxies and topics, and adds the handlers of Metadata and DescribeCluster.
@@ -41,7 +40,8 @@ public final class MetadataApis implements AutoCloseable {
      */
     public MetadataApis(
             ApiRegistry apis, HostPort address, boolean autoCreate, StreamService service, ProxyComponents components) {
-        this.catalog = new CachingTopicCatalog(components.namespace().topics(), components.loop());
+        MetadataCache cache = components.namespace().cache();
+        this.catalog = new CachingTopicCatalog(components.namespace().topics(), cache, components.loop());
         this.loop = components.loop();
         ProcessRegistry registry = components.namespace().registry();
         StreamTransfers transfers = components.owned().transfers();
@@ -49,8 +49,10 @@ public final class MetadataApis implements AutoCloseable {
         this.proxiesWatch = registry.subscribe(Redirects::isProxy, proxies -> {
             // A new leader would otherwise first offer its streams to their dead owner, and wait for a timeout.
             transfers.refreshProxies();
-            // Streams change their owners when a proxy joins, drains or dies.
-            catalog.invalidateAll();
+            if (!catalog.reportsAllChanges()) {
+                // Streams change their owners when a proxy joins, drains or dies.
+                catalog.invalidateAll();
+            }
             brokers.update(proxies);
         });
         Supplier<Promise<Void>> publishDraining = () -> {
@@ -58,7 +60,7 @@ public final class MetadataApis implements AutoCloseable {
             return loop.completed(null);
         };
         loop.run(() -> transfers.addDrainParticipant(publishDraining));
-        this.namesWatch = service.streams().watch(Caller.unrestricted(""), catalog::onNamesChanged);
+        this.changes = cache.subscribe(catalog);
         AutoCreation creation = autoCreate ? new AutoCreation(service, catalog) : null;
         apis.add(ApiKeys.METADATA, 0, 12, withBrokers(new MetadataHandler(catalog, brokers, creation, loop)));
         apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, withBrokers(new DescribeClusterHandler(brokers)));
@@ -84,7 +86,7 @@ public final class MetadataApis implements AutoCloseable {
 
     @Override
     public void close() {
-        namesWatch.cancel(false);
+        changes.close();
         proxiesWatch.close();
     }
 }

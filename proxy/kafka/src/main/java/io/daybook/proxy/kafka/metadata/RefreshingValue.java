@@ -6,9 +6,12 @@ import io.daybook.base.exec.Loop;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +41,7 @@ final class RefreshingValue<T> {
     private final Loop loop;
     private @Nullable Stored<T> stored;
     private @Nullable Read<T> inFlight;
+    private final List<Runnable> afterRead = new ArrayList<>(0);
     private long invalidations;
     private boolean storeUnavailable;
 
@@ -86,8 +90,10 @@ final class RefreshingValue<T> {
     }
 
     private void start(Read<T> read, Duration timeout) {
-        CompletableFuture<T> finished =
-                Async.on(loop, reader).whenComplete((value, failure) -> onFinished(read, value, failure));
+        CompletableFuture<T> finished = Async.on(loop, reader).whenComplete((value, failure) -> {
+            onFinished(read, value, failure);
+            takeAfterRead().forEach(Runnable::run);
+        });
         Async.withTimeout(loop, timeout, "reading from the metadata store", finished)
                 .onComplete(read.result()::complete, failure -> onFailed(read, failure));
     }
@@ -125,6 +131,27 @@ final class RefreshingValue<T> {
     /** Returns the last value that was read, however old, or null. */
     synchronized @Nullable T peek() {
         return stored == null ? null : stored.value();
+    }
+
+    /** Runs {@code step} once no read is in flight, whose result could undo an {@link #update}. */
+    void afterRead(Runnable step) {
+        synchronized (this) {
+            afterRead.add(step);
+        }
+        takeAfterRead().forEach(Runnable::run);
+    }
+
+    private synchronized List<Runnable> takeAfterRead() {
+        List<Runnable> steps = inFlight == null ? List.copyOf(afterRead) : List.of();
+        afterRead.subList(0, steps.size()).clear();
+        return steps;
+    }
+
+    /** Changes the cached value, if there is one. */
+    synchronized void update(UnaryOperator<T> change) {
+        if (stored != null) {
+            stored = new Stored<>(change.apply(stored.value()), stored.readNanos(), stored.generation());
+        }
     }
 
     /** Makes the next {@link #get} read the store. */

@@ -110,6 +110,7 @@ final class RequestFrames implements AutoCloseable {
                 size = size << 8 | input.readUnsignedByte();
                 if (++sizeFieldBytes == Integer.BYTES) {
                     checkSize(sizeMax, bareToken);
+                    memory.expedite(budget.demand().add(this, size));
                 }
             } else if (filled < body.length || grow(input.readableBytes(), alone)) {
                 copy(input);

@@ -1,0 +1,96 @@
+package io.daybook.namespace;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.StreamReader;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The watched metadata with which a proxy serves the streams in use without requests to the metadata store, and the
+ * events that keep other caches current. The rules are in docs/proxy.md.
+ *
+ * <p>Thread safety: thread-safe.
+ *
+ * @hidden
+ */
+@Internal
+public interface MetadataCache {
+    /**
+     * Finds the state of the stream that has a name. Fails with NotFound, Deleted or Unavailable.
+     *
+     * @param id 0, or the id that the stream must have
+     */
+    CompletableFuture<View> view(String name, long id);
+
+    /** Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists. */
+    LogStream stream(String name, StreamId id);
+
+    /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
+    CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
+
+    /**
+     * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The first call starts
+     * keeping the figures, until there has been no call for two hours.
+     */
+    CompletableFuture<List<String>> names();
+
+    /** Returns the size and the cursors of a stream. Reads them only if they may have changed. Fails with NotFound or Deleted. */
+    CompletableFuture<Figures> figures(String name);
+
+    /**
+     * What the metrics and the console show of a stream.
+     *
+     * @param info has at most one segment, which stands for the size of all
+     * @hidden
+     */
+    record Figures(StreamInfo info, List<CursorInfo> cursors) {}
+
+    /** Returns whether {@link Listener#onStreamChanged} reports every change. An old ZooKeeper cannot do that. */
+    boolean reportsAllChanges();
+
+    /** Calls {@code listener} on the main loop until the namespace or the result is closed. */
+    ProcessRegistry.Subscription subscribe(Listener listener);
+
+    /**
+     * A stream at one moment.
+     *
+     * @hidden
+     */
+    interface View {
+        /** Returns the handle for later operations. */
+        LogStream stream();
+
+        /** Returns the offset after the last committed record. */
+        long tail();
+
+        /** Opens a reader. A position that depends on the head or the tail refers to this moment. */
+        CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options);
+
+        /** Finds the current state of the same stream, whatever its name is by now. */
+        CompletableFuture<View> latest();
+    }
+
+    /**
+     * Receives changes. Calls can be spurious, and must not block.
+     *
+     * @hidden
+     */
+    interface Listener {
+        /** The metadata of a stream was created, changed or deleted. */
+        default void onStreamChanged(StreamId id) {}
+
+        /** A name was given to a stream, or was freed. */
+        default void onNameChanged(String name) {}
+
+        /** Any change may have happened without a call, for example while the connection was lost. */
+        default void onUnknownChanges() {}
+    }
+}

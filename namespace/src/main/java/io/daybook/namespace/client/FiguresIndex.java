@@ -1,0 +1,237 @@
+package io.daybook.namespace.client;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.MetadataCache.Figures;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.NamespaceEvents;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is read again
+ * after an event for it or its cursors. The tail of an open segment causes no event, so such a stream is queried from its bookies. If there
+ * are many of those, the ones whose tail stands still are queried less and less often.
+ *
+ * <p>Thread safety: confined to the main loop.
+ */
+final class FiguresIndex implements MetadataCache.Listener {
+    private static final Duration UNUSED_TIMEOUT = Duration.ofHours(2);
+    private static final int CONFIGS_MAX = 1_000;
+
+    /** Up to this many open streams are queried for every request, and stay in the read cache. */
+    private static final int OPEN_CACHED_MAX = 1_000;
+
+    private static final long PAUSE_NANOS_MAX = Duration.ofMinutes(10).toNanos();
+
+    /** An entry takes about 500 bytes. A larger namespace is not indexed. */
+    private static final long ENTRIES_MAX = Runtime.getRuntime().maxMemory() / (4 << 10);
+
+    private final Namespace namespace;
+    private final MetadataCache cache;
+    private final NamespaceEvents events;
+    private final Loop loop;
+    private final PeriodicTask expiry;
+    private final Map<String, Entry> byName = new TreeMap<>();
+    private final Map<StreamId, Entry> byId = new HashMap<>();
+    private final Cache<StreamConfig, StreamConfig> configs =
+            Caches.builder().maximumSize(CONFIGS_MAX).build();
+    private MetaStore.@Nullable Watch cursors;
+    private long listedEpoch;
+    private int open;
+
+    /** One use of a name. An event for the name replaces the entry. */
+    private static final class Entry {
+        @Nullable
+        StreamId id;
+
+        @Nullable
+        Figures figures;
+
+        boolean open;
+        long changes;
+        long changesRead = -1;
+        long epoch;
+        long readNanos;
+        long movedNanos;
+    }
+
+    FiguresIndex(Namespace namespace, MetadataCache cache, NamespaceEvents events, Loop loop) {
+        this.namespace = namespace;
+        this.cache = cache;
+        this.events = events;
+        this.loop = loop;
+        this.expiry = new PeriodicTask(loop, "the expiry of the figures of streams", UNUSED_TIMEOUT, () -> {
+            clear();
+            return loop.completed(null);
+        });
+        events.subscribe(this);
+    }
+
+    /** See {@link MetadataCache#names}. */
+    Promise<List<String>> names() {
+        expiry.start(UNUSED_TIMEOUT);
+        expiry.postpone();
+        if (cursors == null) {
+            cursors = events.watchCursors(this::onStreamChanged, loop);
+        }
+        long epoch = events.epochWithCursors();
+        if (epoch > 0 && epoch == listedEpoch) {
+            return loop.completed(List.copyOf(byName.keySet()));
+        }
+        return loop.<List<String>>adopt(namespace.list("")).thenApply(names -> {
+            if (epoch > 0 && cursors != null && names.size() <= ENTRIES_MAX) {
+                // Events have added the names that are newer than the listing. A read removes those that are gone.
+                names.forEach(name -> byName.computeIfAbsent(name, added -> new Entry()));
+                listedEpoch = epoch;
+            }
+            return names;
+        });
+    }
+
+    /** See {@link MetadataCache#figures}. */
+    Promise<Figures> figures(String name) {
+        Entry entry = Objects.requireNonNullElseGet(byName.get(name), Entry::new);
+        long epoch = events.epochWithCursors();
+        Figures known = entry.figures;
+        boolean unchanged = known != null && epoch > 0 && entry.epoch == epoch && entry.changesRead == entry.changes;
+        if (known != null && unchanged && (!entry.open || isResting(entry))) {
+            return loop.completed(known);
+        }
+        long changes = entry.changes;
+        Promise<Figures> read = known != null && unchanged
+                ? loop.<StreamInfo>adopt(handle(name, known.info().id()).describe())
+                        .thenApply(info -> compact(info, known.cursors(), name, entry))
+                : read(name, entry);
+        return read.whenComplete((figures, failure) -> {
+            Throwable cause = failure == null ? null : Futures.cause(failure);
+            if (cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted) {
+                remove(name, entry);
+            } else if (figures != null) {
+                entry.figures = figures;
+                entry.changesRead = changes;
+                entry.epoch = epoch;
+            }
+        });
+    }
+
+    private boolean isResting(Entry entry) {
+        return open > OPEN_CACHED_MAX
+                && loop.clock().nanos() - entry.readNanos
+                        < Math.min(PAUSE_NANOS_MAX, entry.readNanos - entry.movedNanos);
+    }
+
+    private LogStream handle(String name, StreamId id) {
+        return open <= OPEN_CACHED_MAX ? cache.stream(name, id) : namespace.stream(name, id, OptionalLong.empty());
+    }
+
+    /** The cursors are read first, so that the tail is at least as recent as their offsets. */
+    private Promise<Figures> read(String name, Entry entry) {
+        return loop.<LogStream>adopt(namespace.open(name)).thenCompose(stream -> {
+            if (byName.get(name) == entry) {
+                byId.remove(entry.id, entry);
+                entry.id = stream.id();
+                byId.put(stream.id(), entry);
+            }
+            return loop.<List<CursorInfo>>adopt(stream.cursors())
+                    .thenCompose(all -> loop.<StreamInfo>adopt(stream.describe())
+                            .thenApply(info -> compact(info, all, name, entry)));
+        });
+    }
+
+    /** Also notes in {@code entry} whether the stream is open, and whether its tail has moved. */
+    private Figures compact(StreamInfo info, List<CursorInfo> all, String name, Entry entry) {
+        entry.readNanos = loop.clock().nanos();
+        if (entry.figures == null || entry.figures.info().tail() != info.tail()) {
+            entry.movedNanos = entry.readNanos;
+        }
+        setOpen(
+                entry,
+                byName.get(name) == entry && info.segments().stream().anyMatch(segment -> segment.endOffset() < 0));
+        long bytes =
+                info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum();
+        return new Figures(
+                new StreamInfo(
+                        name,
+                        info.id(),
+                        configs.get(info.config(), first -> first),
+                        info.createdMillis(),
+                        info.epoch(),
+                        null,
+                        info.sealed(),
+                        info.head(),
+                        info.tail(),
+                        bytes == 0
+                                ? List.of()
+                                : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes))),
+                List.copyOf(all));
+    }
+
+    private void setOpen(Entry entry, boolean next) {
+        open += (next ? 1 : 0) - (entry.open ? 1 : 0);
+        entry.open = next;
+    }
+
+    private void remove(String name, Entry entry) {
+        if (byName.remove(name, entry)) {
+            byId.remove(entry.id, entry);
+            setOpen(entry, false);
+        }
+    }
+
+    @Override
+    public void onStreamChanged(StreamId id) {
+        Entry entry = byId.get(id);
+        if (entry != null) {
+            entry.changes++;
+        }
+    }
+
+    @Override
+    public void onNameChanged(String name) {
+        Entry before = byName.get(name);
+        if (before != null) {
+            remove(name, before);
+        }
+        if (byName.size() >= ENTRIES_MAX) {
+            listedEpoch = 0;
+        } else if (cursors != null) {
+            byName.put(name, new Entry());
+        }
+    }
+
+    private void clear() {
+        if (cursors != null) {
+            cursors.close();
+        }
+        cursors = null;
+        listedEpoch = 0;
+        byName.values().forEach(entry -> setOpen(entry, false));
+        byName.clear();
+        byId.clear();
+    }
+
+    Promise<Void> close() {
+        expiry.close();
+        clear();
+        return loop.completed(null);
+    }
+}

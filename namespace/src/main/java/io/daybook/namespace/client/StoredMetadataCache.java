@@ -1,0 +1,170 @@
+package io.daybook.namespace.client;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.MetadataCache.View;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.metadata.NamespaceEvents;
+import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.NameWithdrawal;
+import io.daybook.stream.reader.StreamCache;
+import io.daybook.stream.reader.StreamCache.Snapshot;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link MetadataCache} of a {@link StoredNamespace}.
+ *
+ * <p>Thread safety: thread-safe.
+ */
+final class StoredMetadataCache implements MetadataCache, AutoCloseable {
+    /** The cached streams without a reader take at most this fraction of the heap. */
+    private static final int HEAP_DIVISOR = 16;
+
+    private final Namespace namespace;
+    private final NamespaceComponents components;
+    private final NamespaceLifecycle lifecycle;
+    private final NamespaceEvents events;
+    private final StreamCache reads;
+    private final FiguresIndex figures;
+
+    StoredMetadataCache(Namespace namespace, NamespaceComponents components, NamespaceLifecycle lifecycle) {
+        this.namespace = namespace;
+        this.components = components;
+        this.lifecycle = lifecycle;
+        this.events = components.events().get();
+        this.reads = new StreamCache(
+                components.readers(),
+                components.streams(),
+                components.ledgers(),
+                components.writers()::ownedMetadata,
+                Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
+                components.loops());
+        this.figures = new FiguresIndex(namespace, this, events, components.loop());
+    }
+
+    @Override
+    public CompletableFuture<View> view(String name, long id) {
+        StreamId known = id != 0 ? new StreamId(id) : lastId(name);
+        if (known == null) {
+            return lookUp(name, id);
+        }
+        return snapshot(known)
+                .thenCompose(
+                        snapshot -> snapshot.tail().metadata().name().equals(name) && !SystemStreams.isSystemName(name)
+                                ? CompletableFuture.<@Nullable View>completedFuture(
+                                        new SnapshotView(handle(name, known), snapshot))
+                                : CompletableFuture.<@Nullable View>completedFuture(null))
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Deleted
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(failure))
+                .thenCompose(view -> view != null ? CompletableFuture.completedFuture(view) : lookUp(name, id));
+    }
+
+    private @Nullable StreamId lastId(String name) {
+        StreamId written = components.writers().boundStream(name);
+        return written != null ? written : reads.lastId(name);
+    }
+
+    private CompletableFuture<View> lookUp(String name, long id) {
+        return namespace.open(name).thenCompose(found -> {
+            if (id != 0 && id != found.id().value()) {
+                throw StreamDirectory.replaced(name);
+            }
+            return snapshot(found.id()).thenApply(snapshot -> new SnapshotView(handle(name, found.id()), snapshot));
+        });
+    }
+
+    private CompletableFuture<Snapshot> snapshot(StreamId id) {
+        return lifecycle.callOn(components.loops().of(id.value()), () -> reads.snapshot(id));
+    }
+
+    @Override
+    public LogStream stream(String name, StreamId id) {
+        return handle(name, id);
+    }
+
+    private NamedStream handle(String name, StreamId id) {
+        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), reads);
+    }
+
+    private final class SnapshotView implements View {
+        private final NamedStream stream;
+        private final Snapshot snapshot;
+
+        SnapshotView(NamedStream stream, Snapshot snapshot) {
+            this.stream = stream;
+            this.snapshot = snapshot;
+        }
+
+        @Override
+        public LogStream stream() {
+            return stream;
+        }
+
+        @Override
+        public CompletableFuture<View> latest() {
+            return snapshot(stream.id()).thenApply(next -> new SnapshotView(stream, next));
+        }
+
+        @Override
+        public long tail() {
+            return snapshot.tail().offset();
+        }
+
+        @Override
+        public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
+            return stream.openReader(snapshot, start, options);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id) {
+        return lifecycle.call(() -> components
+                .streams()
+                .read(id, components.loop())
+                .thenApply(found -> found != null && NameWithdrawal.keepsName(found.value(), name)
+                        ? Optional.ofNullable(found.value().owner())
+                        : Optional.<StreamOwner>empty()));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> names() {
+        return lifecycle.call(figures::names);
+    }
+
+    @Override
+    public CompletableFuture<MetadataCache.Figures> figures(String name) {
+        return lifecycle.call(() -> figures.figures(name));
+    }
+
+    @Override
+    public boolean reportsAllChanges() {
+        return events.isComplete();
+    }
+
+    @Override
+    public ProcessRegistry.Subscription subscribe(Listener listener) {
+        return events.subscribe(listener);
+    }
+
+    @Override
+    public void close() {
+        Async.on(components.loop(), figures::close);
+        reads.close();
+        events.close();
+    }
+}

@@ -1,0 +1,60 @@
+package io.daybook.namespace;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Counts the metadata operations of requests. Background work can only add to a count, so a request is repeated until a
+ * count is within its limit.
+ */
+public final class RequestCosts {
+
+    /** The metric that counts the metadata operations of a process. */
+    public static final String METRIC = "daybook.metadata.seconds";
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    // Operations that a request leaves running fall into the next request of the sample.
+    private static final int REQUESTS_PER_SAMPLE = 4;
+
+    private final LongSupplier operations;
+    private int number;
+
+    /** A request. Its argument is a number that no other request of this object has had. */
+    public interface Request {
+        void send(int number) throws Exception;
+    }
+
+    public RequestCosts(LongSupplier operations) {
+        this.operations = operations;
+    }
+
+    public void assertFree(String name, Request request) throws Exception {
+        assertAtMost(0, name, request);
+    }
+
+    public void assertAtMost(int limit, String name, Request request) throws Exception {
+        assertAtMost(limit, name, unused -> {}, request);
+    }
+
+    /** @param preparation runs before each request, with the same number, and is not counted */
+    public void assertAtMost(int limit, String name, Request preparation, Request request) throws Exception {
+        long lowest = Long.MAX_VALUE;
+        long start = System.nanoTime();
+        while (lowest > (long) limit * REQUESTS_PER_SAMPLE && System.nanoTime() - start < TIMEOUT.toNanos()) {
+            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+                preparation.send(number + i);
+            }
+            long before = operations.getAsLong();
+            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+                request.send(number++);
+            }
+            lowest = Math.min(lowest, operations.getAsLong() - before);
+        }
+
+        assertThat((double) lowest / REQUESTS_PER_SAMPLE)
+                .as("metadata operations of: %s", name)
+                .isLessThanOrEqualTo(limit);
+    }
+}

@@ -1,0 +1,145 @@
+package io.daybook.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.namespace.Daybook;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.RequestCosts;
+import io.daybook.namespace.RequestCosts.Request;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that the metadata operations of HTTP and gRPC requests are few, and do not grow with the cluster. */
+class RequestCostTest {
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final RunningProxies proxies = new RunningProxies();
+    private final String owner = proxies.start(ProxyConfig.DEFAULT);
+    private final String other = proxies.start(ProxyConfig.DEFAULT);
+    private final RequestCosts costs = new RequestCosts(
+            () -> proxies.metric(owner, RequestCosts.METRIC) + proxies.metric(other, RequestCosts.METRIC));
+
+    @AfterEach
+    void stop() throws Exception {
+        proxies.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void costsTheSameAtAnySize(int size) throws Exception {
+        try (Daybook daybook = Daybook.connect(owner.replace("http://", "daybook://"))) {
+            populate(daybook.async(), size);
+            measureHttpRecords("HTTP", owner);
+            measureHttpRecords("HTTP at another proxy:", other);
+            measureHttpAdministration();
+            measureGrpc(daybook.async());
+        }
+    }
+
+    /** Creates other streams with a client each, and gives the stream "orders" cursors and segments. */
+    private void populate(Namespace namespace, int size) throws Exception {
+        send("PUT", owner, "orders", "");
+        send("POST", owner, "orders/records", "first");
+        for (int i = 0; i < 1 + size / 10; i++) {
+            // Each takeover ends a segment.
+            StreamWriter writer =
+                    namespace.openWriter("orders", WriterOptions.takingOver()).join();
+            writer.append(LogRecord.of("old")).join();
+            writer.close().join();
+            send("PUT", owner, "orders/cursors/other-" + i, "{\"offset\":0}");
+        }
+        CompletableFuture.allOf(IntStream.range(0, size)
+                        .mapToObj(i -> namespace
+                                .create("other-" + i)
+                                .thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT))
+                                .thenCompose(opened -> opened.append(LogRecord.of("a"))))
+                        .toArray(CompletableFuture<?>[]::new))
+                .join();
+    }
+
+    private void measureHttpRecords(String prefix, String url) throws Exception {
+        costs.assertFree(prefix + " append", i -> send("POST", url, "orders/records", "a"));
+        costs.assertFree(prefix + " read last", i -> send("GET", url, "orders/records?last=1", ""));
+        costs.assertFree(prefix + " read first", i -> send("GET", url, "orders/records?from=head&limit=1", ""));
+        costs.assertFree(prefix + " read one", i -> send("GET", url, "orders/records/1", ""));
+        costs.assertFree(prefix + " poll", i -> send("GET", url, "orders/records?from=tail", ""));
+        costs.assertFree(prefix + " long poll", i -> send("GET", url, "orders/records?from=tail&wait=1", ""));
+    }
+
+    private void measureHttpAdministration() throws Exception {
+        costs.assertAtMost(6, "HTTP describe", i -> send("GET", owner, "orders", ""));
+        costs.assertAtMost(
+                15,
+                "HTTP commit",
+                i -> send("PUT", owner, "orders/cursors/c", "{\"offset\":" + (1 + i % 2) + ",\"rewind\":true}"));
+        costs.assertAtMost(2, "HTTP read at cursor", i -> send("GET", owner, "orders/records?cursor=c&limit=1", ""));
+        costs.assertAtMost(10, "HTTP truncate", i -> send("POST", owner, "orders:truncate", "{\"before\":1}"));
+        Request create = i -> send("PUT", owner, "new-" + i, "");
+        costs.assertAtMost(10, "HTTP create", create);
+        costs.assertAtMost(
+                8, "HTTP configure", create, i -> send("PATCH", owner, "new-" + i, "{\"retentionAge\":\"1d\"}"));
+        costs.assertAtMost(
+                7,
+                "HTTP rename",
+                create,
+                i -> send("POST", owner, "new-" + i + ":rename", "{\"name\":\"next-" + i + "\"}"));
+        costs.assertAtMost(5, "HTTP delete", create, i -> send("DELETE", owner, "new-" + i, ""));
+    }
+
+    private void measureGrpc(Namespace namespace) throws Exception {
+        LogStream stream = namespace.open("orders").join();
+        StreamWriter writer = stream.openWriter(WriterOptions.DEFAULT).join();
+        StreamReader follower = stream.openReader(StartPosition.tail()).join();
+        costs.assertFree("gRPC append", i -> writer.append(LogRecord.of("a")).join());
+        costs.assertFree("gRPC barrier", i -> writer.barrier().join());
+        costs.assertFree("gRPC follow", i -> {
+            writer.append(LogRecord.of("a")).join();
+            assertThat(follower.next().join()).isNotEmpty();
+        });
+        costs.assertAtMost(6, "gRPC tail", i -> stream.tail().join());
+        // The Java client looks the stream up before it starts the session.
+        costs.assertAtMost(1, "gRPC open reader", i -> {
+            try (StreamReader reader = stream.openReader(StartPosition.last(1)).join()) {
+                assertThat(reader.next().join()).hasSize(1);
+            }
+        });
+        costs.assertAtMost(
+                6,
+                "gRPC open writer",
+                i -> stream.openWriter(WriterOptions.DEFAULT)
+                        .thenCompose(StreamWriter::close)
+                        .join());
+        costs.assertAtMost(6, "gRPC describe", i -> stream.describe().join());
+        // Names are hashed into 256 buckets.
+        costs.assertAtMost(260, "gRPC list", i -> namespace.list("orders").join());
+        Request create = i -> namespace.create("grpc-" + i).join();
+        costs.assertAtMost(12, "gRPC create", create);
+        costs.assertAtMost(
+                5, "gRPC delete", create, i -> namespace.delete("grpc-" + i).join());
+        follower.close();
+    }
+
+    private void send(String method, String url, String path, String body) throws Exception {
+        HttpResponse<String> response = http.send(
+                HttpRequest.newBuilder(URI.create(url + "/v1/streams/" + path))
+                        .header("Content-Type", body.startsWith("{") ? "application/json" : "text/plain")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isBetween(200, 204);
+    }
+}

@@ -1,0 +1,157 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.ProcessRegistry.Registration;
+import io.daybook.proxy.wire.ProxyState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Returns streams to a proxy that has started or has ended a drain. Only streams that this proxy acquired before that are moved,
+ * because the later ones were placed by their hash, by load, or by an operator.
+ *
+ * <p>Thread safety: the rounds run on the main loop. {@link #start} and {@link #close} may be called from any thread.
+ */
+final class CountBalancer {
+    private static final Logger LOG = LoggerFactory.getLogger(CountBalancer.class);
+    private static final Duration INTERVAL = Duration.ofSeconds(15);
+
+    /** A smaller difference between two proxies is not worth the pause of a stream. */
+    private static final int DIFFERENCE_MIN = 4;
+
+    /** Nor is one below this fraction of the mean, which hashing alone causes. */
+    private static final int DIFFERENCE_DIVISOR = 10;
+
+    private final OwnershipTables tables;
+    private final Placement placement;
+    private final ProcessRegistry registry;
+    private final Loop loop;
+    private final PeriodicTask rounds;
+    private Map<String, Peer> peers = Map.of();
+
+    /** Another proxy that accepts streams, and when this proxy noticed that. */
+    private record Peer(long registeredMillis, long availableNanos) {}
+
+    private record Candidate(OwnershipTable table, OwnedStream stream, boolean prefersPeer) {}
+
+    CountBalancer(OwnershipTables tables, Placement placement, ProcessRegistry registry, Loop loop) {
+        this.tables = tables;
+        this.placement = placement;
+        this.registry = registry;
+        this.loop = loop;
+        this.rounds = new PeriodicTask(loop, "balancing the number of streams", INTERVAL, this::balance);
+    }
+
+    void start() {
+        rounds.start(INTERVAL);
+    }
+
+    void close() {
+        rounds.close();
+    }
+
+    private Promise<Void> balance() {
+        return placement
+                .states(tables::state)
+                .thenCompose(states -> states.size() == 1 || states.get(0).draining()
+                        ? forgetPeers()
+                        : loop.adopt(registry.registrations()).thenCompose(registered -> {
+                            updatePeers(states, registered);
+                            return states.stream()
+                                    .filter(state -> peers.containsKey(state.address()))
+                                    .min(Comparator.comparingInt(ProxyState::streams))
+                                    .map(emptiest -> move(
+                                            surplus(states, emptiest),
+                                            states.get(0).address(),
+                                            emptiest.address()))
+                                    .orElseGet(() -> loop.completed(null));
+                        }));
+    }
+
+    private Promise<Void> forgetPeers() {
+        peers = Map.of();
+        return loop.completed(null);
+    }
+
+    private void updatePeers(List<ProxyState> states, List<Registration> registered) {
+        Map<String, Peer> next = new TreeMap<>();
+        for (ProxyState state : states.subList(1, states.size())) {
+            long millis = registered.stream()
+                    .filter(each -> each.address().equals(state.address()))
+                    .mapToLong(Registration::createdMillis)
+                    .max()
+                    .orElse(0);
+            Peer known = peers.get(state.address());
+            if (!state.draining()) {
+                next.put(
+                        state.address(),
+                        known != null && known.registeredMillis() == millis
+                                ? known
+                                : new Peer(millis, loop.clock().nanos()));
+            }
+        }
+        peers = next;
+    }
+
+    /**
+     * Returns how many streams this proxy should give to {@code emptiest}. The proxies above the mean decide independently, so each
+     * covers its share of the deficit.
+     *
+     * @param states the states of all proxies, this one first
+     */
+    static int surplus(List<ProxyState> states, ProxyState emptiest) {
+        List<Integer> counts = states.stream()
+                .filter(state -> !state.draining())
+                .map(ProxyState::streams)
+                .toList();
+        double mean = counts.stream().mapToInt(count -> count).average().orElse(0);
+        int own = states.get(0).streams();
+        if (own <= mean || own - emptiest.streams() < Math.max(DIFFERENCE_MIN, mean / DIFFERENCE_DIVISOR)) {
+            return 0;
+        }
+        double allSurplus =
+                counts.stream().mapToDouble(count -> Math.max(0, count - mean)).sum();
+        return (int) Math.round((mean - emptiest.streams()) * (own - mean) / allSurplus);
+    }
+
+    private Promise<Void> move(int count, String self, String to) {
+        if (count == 0) {
+            return loop.completed(null);
+        }
+        long availableNanos = Objects.requireNonNull(peers.get(to)).availableNanos();
+        List<String> both = List.of(self, to);
+        return tables.collect(table -> table.owned().stream()
+                        .filter(stream -> stream.acquiredNanos - availableNanos < 0)
+                        .map(stream -> new Candidate(
+                                table,
+                                stream,
+                                ProxyRanking.sorted(stream.name, both).get(0).equals(to)))
+                        .toList())
+                .thenCompose(candidates -> {
+                    List<Candidate> chosen = candidates.stream()
+                            .sorted(Comparator.comparing(candidate -> !candidate.prefersPeer()))
+                            .limit(count)
+                            .toList();
+                    if (!chosen.isEmpty()) {
+                        LOG.info("this proxy has more streams than the others; moving {} to {}", chosen.size(), to);
+                    }
+                    return Async.forEachWhile(
+                            loop,
+                            chosen,
+                            StreamTransfers.parallelism(chosen.size()),
+                            () -> !rounds.isClosed() && placement.others().contains(to),
+                            each -> Async.on(
+                                    each.table().loop(), () -> each.table().giveUp(each.stream(), List.of(to))));
+                });
+    }
+}

@@ -1,0 +1,309 @@
+package io.daybook.stream.reader;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.SharedRequest;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.OwnedMetadata;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.reader.TailQuery.Tail;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The watched metadata of one stream, with which a proxy serves reads. Each {@link #tail} checks that it is recent enough: through the
+ * {@link TailWitness} if the stream has an open segment, and otherwise with a read. If one way is slow or
+ * fails, both are tried.
+ *
+ * <p>Thread safety: confined to the stream's loop.
+ */
+final class CachedStream {
+    private static final Logger LOG = LoggerFactory.getLogger(CachedStream.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration SECOND_WAY_DELAY = Duration.ofMillis(200);
+
+    private final StreamId id;
+    private final StreamMetadataStore store;
+    private final LedgerClient client;
+    private final Supplier<@Nullable OwnedMetadata> owned;
+    private final Consumer<CachedStream> onUpdate;
+    private final Loop loop;
+    private final StreamMetadataHandle handle;
+    private final CachedLedgers ledgers;
+    private final TailWitness witness;
+    private final SharedRequest<StreamMetadata> reads;
+    private final SharedRequest<Tail> tails;
+    private final MetaStore.Watch watch;
+
+    // The watches of the open readers.
+    private final Set<Runnable> listeners = new LinkedHashSet<>(0);
+
+    private @Nullable StreamMetadata metadata;
+    private long session;
+    private long changes = 1;
+    private long changesRead;
+    private long usedNanos;
+
+    // Whether the last read was slow or has failed, so that the bookies are asked first even after a change.
+    private boolean storeSlow;
+    // The confirmations that still wait for a slow bookie. Until they end, the store is asked instead.
+    private int slowConfirmations;
+
+    /** @param onUpdate called after the metadata has changed */
+    CachedStream(
+            StreamId id,
+            StreamMetadataStore store,
+            LedgerClient client,
+            Supplier<@Nullable OwnedMetadata> owned,
+            Consumer<CachedStream> onUpdate,
+            Loop loop) {
+        this.id = id;
+        this.store = store;
+        this.client = client;
+        this.owned = owned;
+        this.onUpdate = onUpdate;
+        this.loop = loop;
+        this.handle = new StreamMetadataHandle(store, id, loop);
+        this.ledgers = new CachedLedgers(client, owned, loop);
+        this.witness = new TailWitness(ledgers, loop);
+        this.reads = new SharedRequest<>(this::read, loop);
+        this.tails = new SharedRequest<>(this::queryTail, loop);
+        this.session = store.sessionId();
+        this.watch = store.watch(id, this::onChanged, loop);
+    }
+
+    StreamId id() {
+        return id;
+    }
+
+    /** Returns the last known metadata, or null. */
+    @Nullable
+    StreamMetadata metadata() {
+        return metadata;
+    }
+
+    /** Returns whether {@code snapshot} is the latest metadata that the watch has reported. */
+    boolean isCurrent(StreamMetadata snapshot) {
+        return changesRead == changes && snapshot.equals(metadata);
+    }
+
+    LedgerOpener ledgers() {
+        return ledgers;
+    }
+
+    /** Returns whether a reader or a request needs this object. */
+    boolean isInUse() {
+        return !listeners.isEmpty() || tails.isRunning();
+    }
+
+    long usedNanos() {
+        return usedNanos;
+    }
+
+    /** Returns the metadata and the tail. Fails with Deleted or Unavailable. */
+    Promise<Tail> tail() {
+        usedNanos = loop.clock().nanos();
+        return tails.next();
+    }
+
+    private void onChanged() {
+        changes++;
+        reads.next()
+                .onComplete(
+                        read -> {},
+                        failure ->
+                                LOG.debug("stream={} cannot update its cached metadata: {}", id, failure.getMessage()));
+        List.copyOf(listeners).forEach(Runnable::run);
+    }
+
+    private Promise<StreamMetadata> read() {
+        long changesBefore = changes;
+        long sessionBefore = store.sessionId();
+        return handle.read(Deadline.after(loop.clock(), TIMEOUT)).whenComplete((found, failure) -> {
+            storeSlow &= failure != null;
+            if (found != null) {
+                if (session != sessionBefore) {
+                    session = sessionBefore;
+                    ledgers.clear();
+                    witness.clear();
+                }
+                changesRead = changesBefore;
+                update(found);
+            } else if (Futures.cause(failure) instanceof StreamException.Deleted) {
+                metadata = null;
+                ledgers.clear();
+                onUpdate.accept(this);
+            }
+        });
+    }
+
+    private void update(StreamMetadata next) {
+        metadata = next;
+        ledgers.update(next);
+        onUpdate.accept(this);
+    }
+
+    private Promise<Tail> queryTail() {
+        Query query = new Query();
+        StreamMetadata known = metadata;
+        if (storeSlow || (known != null && changesRead == changes && TailWitness.applies(known))) {
+            query.askBookies();
+        } else {
+            query.askStore();
+        }
+        query.askBothLater();
+        return query.result;
+    }
+
+    /** The writer of this process may know segments that the store can no longer tell. */
+    private @Nullable StreamMetadata bestKnown() {
+        OwnedMetadata writer = owned.get();
+        if (writer != null
+                && (metadata == null
+                        || (changesRead != changes
+                                && metadata.nextSeq() < writer.stream().nextSeq()))) {
+            update(writer.stream());
+        }
+        return metadata;
+    }
+
+    private Promise<@Nullable Tail> confirm(StreamMetadata stream) {
+        AtomicBoolean slow = new AtomicBoolean();
+        Loop.Timer timer = loop.schedule(SECOND_WAY_DELAY.toNanos(), () -> {
+            slow.set(true);
+            slowConfirmations++;
+        });
+        return witness.confirm(stream).whenComplete((tail, failure) -> {
+            timer.cancel();
+            slowConfirmations -= slow.get() ? 1 : 0;
+        });
+    }
+
+    /** One query of the tail, which ends with the first result of either way. */
+    private final class Query {
+        final Promise<Tail> result = loop.promise();
+        private boolean askedStore;
+        private boolean askingBookies;
+
+        void askBookies() {
+            StreamMetadata known = bestKnown();
+            if (known == null || slowConfirmations > 0) {
+                askStore();
+            } else if (!askingBookies) {
+                askingBookies = true;
+                confirm(known).thenAccept(tail -> {
+                    askingBookies = false;
+                    if (tail != null) {
+                        result.complete(tail);
+                    } else {
+                        askStore();
+                    }
+                });
+            }
+        }
+
+        void askStore() {
+            if (!askedStore && !result.isDone()) {
+                askedStore = true;
+                reads.next().thenCompose(this::tailOf).onComplete(result::complete, result::completeExceptionally);
+            }
+        }
+
+        /** Repeats, because the bookies cannot confirm anything in the middle of a roll. */
+        void askBothLater() {
+            if (result.isDone()) {
+                return;
+            }
+            Loop.Timer timer = loop.schedule(SECOND_WAY_DELAY.toNanos(), () -> {
+                storeSlow |= askedStore && reads.isRunning();
+                askStore();
+                askBookies();
+                askBothLater();
+            });
+            result.whenComplete((tail, failure) -> timer.cancel());
+        }
+
+        private Promise<Tail> tailOf(StreamMetadata fresh) {
+            if (fresh.state() == StreamMetadata.LifeState.DELETING) {
+                throw new StreamException.Deleted(
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(fresh.name()));
+            }
+            if (fresh.unended().isEmpty() || result.isDone()) {
+                return loop.completed(
+                        Tail.of(fresh, fresh.endOfEnded(), fresh.tail().txid(), Map.of()));
+            }
+            if (slowConfirmations > 0) {
+                return TailQuery.run(handle, client, loop, TIMEOUT);
+            }
+            return Async.withTimeout(loop, SECOND_WAY_DELAY, "asking the bookies", confirm(fresh))
+                    .recover(TimeoutException.class, slow -> null)
+                    .thenCompose(
+                            tail -> tail != null ? loop.completed(tail) : TailQuery.run(handle, client, loop, TIMEOUT));
+        }
+    }
+
+    /** Returns the store for a reader. Its watch misses no change that this object has not applied. */
+    StreamMetadataStore storeForReader() {
+        return new StreamMetadataStore() {
+            @Override
+            public Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop caller) {
+                return store.read(stream, caller);
+            }
+
+            @Override
+            public Promise<@Nullable Versioned<StreamMetadata>> readLinearizable(StreamId stream, Loop caller) {
+                return store.readLinearizable(stream, caller);
+            }
+
+            @Override
+            public Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop caller) {
+                return store.replace(next, expectedVersion, caller);
+            }
+
+            @Override
+            public long sessionId() {
+                return store.sessionId();
+            }
+
+            @Override
+            public long eventEpoch(StreamId stream) {
+                return store.eventEpoch(stream);
+            }
+
+            @Override
+            public MetaStore.Watch watch(StreamId stream, Runnable changed, Loop caller) {
+                Runnable listener = () -> caller.run(changed);
+                listeners.add(listener);
+                return () -> {
+                    listeners.remove(listener);
+                    usedNanos = loop.clock().nanos();
+                };
+            }
+        };
+    }
+
+    void close() {
+        watch.close();
+        ledgers.close();
+    }
+}
