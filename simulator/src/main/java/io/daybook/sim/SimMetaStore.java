@@ -144,6 +144,11 @@ public final class SimMetaStore implements MetaStore {
     }
 
     @Override
+    public MetaStore inSession(long id) {
+        return new SimSessionView(this, id);
+    }
+
+    @Override
     public long sessionId() {
         return session;
     }

@@ -251,6 +251,69 @@ public abstract class MetaStoreContract {
     }
 
     @Test
+    void reportsEveryChangeInATreeAndResumesInTheNextSession() {
+        await(store().ensure(root(), loop()));
+        String path = root() + "/a/b";
+        Changes resumptions = new Changes();
+        Changes changes = new Changes();
+        MetaStore.Watch watch = store().watchTree(
+                        root(),
+                        new MetaStore.TreeListener() {
+                            @Override
+                            public void onChanged(String changed) {
+                                if (changed.equals(path)) {
+                                    changes.increment();
+                                }
+                            }
+
+                            @Override
+                            public void onResumed() {
+                                resumptions.increment();
+                            }
+                        },
+                        loop());
+        await(resumptions.moreThan(0));
+        long epoch = store().eventEpoch(path);
+
+        await(otherStore().ensure(path, loop()));
+        await(changes.moreThan(0));
+        await(otherStore().cas(path, bytes("two"), 0, loop()));
+        await(changes.moreThan(1));
+        assertThat(store().eventEpoch(path)).isPositive().isEqualTo(epoch);
+
+        expireSession();
+        await(resumptions.moreThan(1));
+        assertThat(store().eventEpoch(path)).as("events may have been missed").isNotEqualTo(epoch);
+        await(otherStore().delete(path, 1, loop()));
+        await(changes.moreThan(2));
+
+        watch.close();
+        assertThat(store().eventEpoch(path)).isEqualTo(MetaStore.NO_EVENTS);
+    }
+
+    @Test
+    void sendsNoRequestOfASessionInTheNextOne() {
+        String path = createNode("a", "one");
+        long session = store().sessionId();
+        MetaStore view = store().inSession(session);
+        assertThat(await(view.get(path, loop()))).isNotNull();
+        Changes renewals = new Changes();
+        MetaStore.Watch watch = store().watchSession(
+                        state -> {
+                            if (store().sessionId() != session) {
+                                renewals.increment();
+                            }
+                        },
+                        loop());
+
+        expireSession();
+        await(renewals.moreThan(0));
+
+        assertFailsWith(Kind.UNAVAILABLE, () -> await(view.delete(path, 0, loop())));
+        watch.close();
+    }
+
+    @Test
     void notifiesWatchersOfCreationChangeAndDeletion() {
         await(store().ensure(root(), loop()));
         String path = root() + "/watched";
