@@ -14,6 +14,7 @@ import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Clock;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import java.nio.ByteBuffer;
@@ -68,6 +69,17 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         }
     }
 
+    /** The range in which a voter's time lies. */
+    private record Vote(long millisMin, long millisMax) {
+
+        /** Returns 1 if the whole range is closer to the local time, -1 if it is closer to the store's, and otherwise 0. */
+        int preference(long localTime, long storeTime) {
+            int first = Long.signum(Math.abs(millisMin - storeTime) - Math.abs(millisMin - localTime));
+            int last = Long.signum(Math.abs(millisMax - storeTime) - Math.abs(millisMax - localTime));
+            return first == last ? first : 0;
+        }
+    }
+
     private final MetaStore store;
     private final String directory;
     private final @Nullable BookieId voter;
@@ -81,6 +93,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private volatile MetaStore.@Nullable Watch sessionWatch;
     private boolean skewed;
     private int ties;
+    // Until then, votes can be from before a jump of the store's clock, so their age is unknown.
+    private @Nullable Deadline votesOutdatedUntil;
     private Duration nextCheck = RETRY_INTERVAL;
 
     private ClusterClock(
@@ -231,13 +245,20 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private Promise<Estimate> decide(Sample sample) {
         long localTime = sample.localMillis();
         long storeTime = sample.storeMillisMin();
+        Estimate last = estimate;
+        if (last != null) {
+            long expected = last.storeMillis() + TimeUnit.NANOSECONDS.toMillis(sample.nanos() - last.nanos());
+            if (Math.abs(storeTime - expected) > 2 * TOLERANCE_MILLIS) {
+                votesOutdatedUntil = Deadline.after(local, CHECK_INTERVAL);
+            }
+        }
         if (Math.abs(sample.skewMillis()) <= TOLERANCE_MILLIS) {
             return loop.completed(new Estimate(
                     sample.nanos(), localTime, storeTime, localTime, Math.max(localTime, storeTime), true));
         }
         return readVotes(sample).thenApply(votes -> {
             long localVoteLead = votes.stream()
-                    .mapToLong(vote -> Long.signum(Math.abs(vote - storeTime) - Math.abs(vote - localTime)))
+                    .mapToLong(vote -> vote.preference(localTime, storeTime))
                     .sum();
             long best = localVoteLead == 0 ? Math.min(localTime, storeTime) : localVoteLead > 0 ? localTime : storeTime;
             long latest = localVoteLead == 0
@@ -335,11 +356,12 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     /** Completes with the voters' times as of {@code sample}. */
-    private Promise<List<Long>> readVotes(Sample sample) {
-        List<Long> votes = new ArrayList<>();
+    private Promise<List<Vote>> readVotes(Sample sample) {
+        List<Vote> votes = new ArrayList<>();
         Estimate last = estimate;
         if (last != null && last.confirmed()) {
-            votes.add(last.bestMillis() + TimeUnit.NANOSECONDS.toMillis(sample.nanos() - last.nanos()));
+            long millis = last.bestMillis() + TimeUnit.NANOSECONDS.toMillis(sample.nanos() - last.nanos());
+            votes.add(new Vote(millis, millis));
         }
         return store.children(directory, loop)
                 .thenApply(names -> names == null
@@ -355,17 +377,22 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
                         VOTERS_MAX,
                         name -> store.get(directory + "/" + name, loop).thenAccept(node -> {
                             if (node != null && node.data().length == Long.BYTES) {
-                                votes.add(ByteBuffer.wrap(node.data()).getLong() + ageMillis(node, sample));
+                                votes.add(vote(node, sample));
                             }
                         })))
                 .thenApply(done -> votes);
     }
 
     /**
-     * Returns the age of a vote, limited to the check interval. A vote is renewed at every check, so a larger or
-     * negative age means that the store's clock has jumped.
+     * Advances a vote by its age. A vote is renewed at every check, so a larger or negative age means that the store's clock has jumped, and
+     * that the age is unknown.
      */
-    private static long ageMillis(Node vote, Sample sample) {
-        return Math.max(0, Math.min(CHECK_INTERVAL.toMillis(), sample.storeMillisMin() - vote.createdMillis()));
+    private Vote vote(Node node, Sample sample) {
+        long millis = ByteBuffer.wrap(node.data()).getLong();
+        long age = sample.storeMillisMin() - node.createdMillis();
+        boolean outdated = votesOutdatedUntil != null && !votesOutdatedUntil.expired(local);
+        return !outdated && age >= -TOLERANCE_MILLIS && age <= CHECK_INTERVAL.toMillis() + TOLERANCE_MILLIS
+                ? new Vote(millis + age, millis + age)
+                : new Vote(millis, millis + CHECK_INTERVAL.toMillis());
     }
 }

@@ -121,6 +121,22 @@ final class ClockSkewTest {
     }
 
     @Test
+    void ignoresVotesFromBeforeASmallJumpOfTheStoresClock() {
+        List.of("b1", "b2", "b3").forEach(this::startBookie);
+        Namespace writer = createStream("writer");
+        produce(writer, 0);
+        // The writer checks its clock while the votes are still those from before the jump.
+        run(Duration.ofSeconds(30));
+        stepClock("store", Duration.ofSeconds(-50));
+        stepClock("writer", Duration.ofSeconds(3));
+        produce(writer, 1);
+        stepClock("writer", Duration.ofSeconds(-3));
+        run(Duration.ofSeconds(10));
+
+        assertThat(produce(writer, 2).timestamp()).isCloseTo(trueMillis(), within(5_000L));
+    }
+
+    @Test
     void doesNotExpireRecordsEarlyAfterSuspension() {
         Namespace writer = createStream("writer");
         produce(writer, 0);
