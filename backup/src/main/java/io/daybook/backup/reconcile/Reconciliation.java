@@ -10,6 +10,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
@@ -117,10 +118,11 @@ public final class Reconciliation {
                         findings.unreferenced(),
                         1,
                         each -> ledgers.readLinearizable(each.label().ledger(), loop)
-                                .thenCompose(metadata -> metadata == null ? loop.completed(null) : discard(each))));
+                                .thenCompose(metadata ->
+                                        metadata == null ? loop.completed(null) : discard(each, metadata.version()))));
     }
 
-    private Promise<Void> discard(Findings.Unreferenced ledger) {
+    private Promise<Void> discard(Findings.Unreferenced ledger, int version) {
         return new StreamMetadataHandle(
                         new StreamNodes(store, ledger.namespace()), new StreamId(ledger.label().stream()), loop)
                 .change(
@@ -128,7 +130,10 @@ public final class Reconciliation {
                         Deadline.after(clock, METADATA_TIMEOUT),
                         () -> true)
                 .thenRun(() -> {})
-                .recover(StreamException.Deleted.class, purgedMeanwhile -> null);
+                .recoverWith(
+                        StreamException.Deleted.class,
+                        purged -> ledgers.delete(ledger.label().ledger(), version, loop)
+                                .thenRun(() -> {}));
     }
 
     /**
@@ -376,8 +381,26 @@ public final class Reconciliation {
                 keep(ledger, "", "", "its entries are not those of a stream, or are unreadable");
             } else if (metadata == null) {
                 keep(ledger, "", "", "no running bookie has an entry of it");
+            } else {
+                noteIfDeleted(ledger, metadata.value());
             }
         });
+    }
+
+    /**
+     * Notes an unreferenced ledger that once had entries, and whose entries are gone. Nothing else would delete it,
+     * because it cannot be recovered or repaired. An empty one may be the next segment of a running writer.
+     */
+    private void noteIfDeleted(LedgerId ledger, LedgerMetadata metadata) {
+        String namespace = SegmentLedgers.namespace(metadata);
+        SegmentLedgers.Creator creator = namespace == null ? null : SegmentLedgers.creator(metadata, namespace);
+        boolean hadEntries =
+                metadata.lastEntry() >= 0 || metadata.lastFragment().firstEntry() > 0;
+        if (namespace != null && creator != null && hadEntries) {
+            Label label =
+                    new Label(ledger, creator.stream().value(), 0, creator.epoch(), SegmentOrigin.getDefaultInstance());
+            findings.unreferenced().add(new Findings.Unreferenced(new NamespaceLayout(namespace), label));
+        }
     }
 
     private Promise<Void> forEachStream(BiFunction<NamespaceLayout, StreamMetadata, Promise<Void>> action) {

@@ -114,6 +114,27 @@ class RestoreTest {
     }
 
     @Test
+    void deletesTheLedgerOfAStreamThatWasPurgedDuringTheBackup() {
+        StreamId id = world.await(namespace.create("s", PLAIN)).id();
+        writeSegment(0, 20);
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.delete("s"));
+        world.runFor(UNTIL_DELETED);
+        loss.run();
+        // The backup has read the ledger, but no longer found the stream.
+        SimNode editor = cluster.newNode("editor");
+        for (String path : List.of(layout().anyName("s"), layout().stream(id))) {
+            world.await(editor.metaStore().delete(path, MetaStore.ANY_VERSION, editor.loop("main")));
+        }
+        assertThat(cluster.ledgers()).isNotEmpty();
+
+        reconcile();
+        resumeCollection();
+
+        assertThat(cluster.ledgers()).isEmpty();
+    }
+
+    @Test
     void keepsTheNewestRecordsIfAFencedLedgerHasOutlivedItsTruncation() {
         world.await(namespace.create("s", PLAIN));
         append(world.await(namespace.openWriter("s")), 0, 10);
