@@ -34,6 +34,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -63,7 +65,7 @@ class BoundedMemoryTest {
                 .memory(DataSize.bytes(3 * RESPONSES_BYTES))
                 .build());
         channel = connect();
-        for (String stream : List.of("large", "idle", "uploads")) {
+        for (String stream : List.of("large", "idle", "uploads", "quiet")) {
             send(request(stream).PUT(BodyPublishers.noBody()));
         }
         for (int i = 0; i < RECORDS; i++) {
@@ -110,7 +112,10 @@ class BoundedMemoryTest {
     }
 
     private static void awaitNoMemoryInUse() {
-        Awaiting.until("all memory is free", () -> proxies.metric(url, "daybook.proxy.memory.used.bytes") == 0);
+        Awaiting.until(
+                "all memory is free",
+                () -> Stream.of("requests", "readers", "responses")
+                        .allMatch(budget -> metric("used.bytes", budget) == 0));
     }
 
     /** Sends a request and then stalls: the socket neither sends nor reads anything more. */
@@ -188,7 +193,8 @@ class BoundedMemoryTest {
         assertThat(rejected.statusCode()).isEqualTo(429);
         assertThat(rejected.headers().firstValue("Retry-After")).isPresent();
         AppendRequest.Builder call = AppendRequest.newBuilder().setStream("uploads");
-        call.addRecordsBuilder().setValue(ByteString.copyFrom(new byte[100_000]));
+        // This is too much for the spare memory of light clients.
+        IntStream.range(0, 11).forEach(i -> call.addRecordsBuilder().setValue(ByteString.copyFrom(new byte[100_000])));
         StatusRuntimeException failure = catchThrowableOfType(
                 StatusRuntimeException.class,
                 () -> DataGrpc.newBlockingStub(channel).append(call.build()));
@@ -202,6 +208,7 @@ class BoundedMemoryTest {
                 .headers("Content-Type", "text/plain", "Content-Encoding", "gzip")
                 .POST(BodyPublishers.ofByteArray(compressed.toByteArray()));
         assertThat(send(expanding).statusCode()).isEqualTo(429);
+        assertThat(append("quiet", "x".repeat(100_000)).statusCode()).isEqualTo(200);
         assertThat(append("uploads", "small").body()).startsWith("{\"firstOffset\":0,");
     }
 

@@ -11,8 +11,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -52,6 +54,8 @@ public final class MemoryBudget {
 
     private final Map<Reservation, Waiter> waiters = new TreeMap<>(ARRIVAL_ORDER);
     private final Map<Reservation, Waiter> briefWaiters = new TreeMap<>(ARRIVAL_ORDER);
+    // The waiters that may also use the spare memory, in arrival order.
+    private final Set<Reservation> lightWaiters = new LinkedHashSet<>();
     private long lastArrival;
     private boolean briefWaitersTurn = true;
     // The reservations that are waiting for their client, ordered by the time of their last progress.
@@ -131,6 +135,7 @@ public final class MemoryBudget {
                 return;
             }
             granted = new ArrayList<>();
+            grantSpare(granted);
             while (waiting() > 0) {
                 boolean brief = waiters.isEmpty() || (briefWaitersTurn && !briefWaiters.isEmpty());
                 Iterator<Map.Entry<Reservation, Waiter>> queue =
@@ -143,11 +148,31 @@ public final class MemoryBudget {
                 served.hold(first.getValue().bytes());
                 granted.add(first.getValue());
                 queue.remove();
+                lightWaiters.remove(served);
                 served.arrival = 0;
                 briefWaitersTurn = !brief;
             }
         }
         granted.forEach(waiter -> waiter.granted().complete(true));
+    }
+
+    /** The caller must hold the budget's lock. */
+    private void grantSpare(List<Waiter> granted) {
+        Iterator<Reservation> oldestFirst = lightWaiters.iterator();
+        while (oldestFirst.hasNext()) {
+            Reservation reservation = oldestFirst.next();
+            Waiter waiter = waiters.get(reservation);
+            if (waiter != null && !reservation.fitsInSpare(waiter.bytes())) {
+                return;
+            }
+            oldestFirst.remove();
+            if (waiter != null) {
+                waiters.remove(reservation);
+                reservation.hold(waiter.bytes(), true);
+                reservation.arrival = 0;
+                granted.add(waiter);
+            }
+        }
     }
 
     private void evictStalled() {
@@ -214,8 +239,10 @@ public final class MemoryBudget {
             boolean grows;
             boolean scarce;
             boolean granted;
+            boolean freed;
             synchronized (MemoryBudget.this) {
                 grows = bytes > held;
+                freed = !grows;
                 scarce = used - (inSpare ? 0 : held) + bytes > capacity / 2;
                 granted = !closed && (!grows || (waiting() == 0 && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
                 if (granted) {
@@ -223,12 +250,16 @@ public final class MemoryBudget {
                     arrival = grows ? 0 : arrival;
                 } else if (!closed && !onlyIfPlentiful && fitsInSpare(bytes)) {
                     hold(bytes, true);
+                    arrival = 0;
                     granted = true;
+                    // The reservation may have left the capacity.
+                    freed = true;
                 }
             }
-            if (!grows) {
+            if (freed) {
                 grantWaiters();
-            } else if (scarce) {
+            }
+            if (grows && scarce) {
                 evictStalled();
             }
             return granted;
@@ -277,6 +308,9 @@ public final class MemoryBudget {
                 }
                 arrival = arrival == 0 ? ++lastArrival : arrival;
                 queue.put(this, waiter);
+                if (expedited && bytes <= RecentDemand.LIGHT_BYTES_MAX) {
+                    lightWaiters.add(this);
+                }
             }
             grantWaiters();
             checkLater(waiter, Deadline.after(loop.clock(), maxWait), loop);
@@ -301,7 +335,11 @@ public final class MemoryBudget {
 
         private boolean leaveQueue(Waiter waiter) {
             synchronized (MemoryBudget.this) {
-                return waiters.remove(this, waiter) || briefWaiters.remove(this, waiter);
+                boolean left = waiters.remove(this, waiter) || briefWaiters.remove(this, waiter);
+                if (left) {
+                    lightWaiters.remove(this);
+                }
+                return left;
             }
         }
 
@@ -344,6 +382,7 @@ public final class MemoryBudget {
             synchronized (MemoryBudget.this) {
                 hold(0);
                 transfers.remove(this);
+                lightWaiters.remove(this);
                 waiter = (briefWaiters.containsKey(this) ? briefWaiters : waiters).remove(this);
             }
             if (waiter != null) {

@@ -38,6 +38,7 @@ final class PageReader {
 
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
     private static final int NEAR_TAIL_RECORDS = 100;
+    private static final long HISTORY_READ_BYTES = 128 << 10;
 
     private final LogStream stream;
     private final PageQuery query;
@@ -133,8 +134,11 @@ final class PageReader {
     private CompletableFuture<Page> readRecords(View view) {
         RecentDemand demand = memory.reservation().budget().demand();
         // Readers of the newest records are counted apart from those that replay the same stream.
-        long client = 2 * stream.id().value() + (startsNearTail(view) ? 1 : 0);
-        boolean light = demand.add(client, 0);
+        boolean nearTail = startsNearTail(view);
+        long client = 2 * stream.id().value() + (nearTail ? 1 : 0);
+        // A read of history counts before it starts, because it may never get its memory.
+        long estimate = nearTail ? 0 : HISTORY_READ_BYTES;
+        boolean light = demand.add(client, estimate);
         readerMemory.expedite(light);
         memory.reservation().expedite(light);
         return reserve(readerMemory, ProxyMemory.READER_BYTES)
@@ -145,7 +149,7 @@ final class PageReader {
                 })
                 .whenComplete((page, failure) -> {
                     readerMemory.release();
-                    demand.add(client, memory.reservation().bytes());
+                    demand.add(client, Math.max(0, memory.reservation().bytes() - estimate));
                 });
     }
 

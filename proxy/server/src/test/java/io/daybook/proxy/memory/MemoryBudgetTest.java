@@ -47,6 +47,24 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void servesALightWaiterWhenSpareMemoryBecomesFree() {
+        holding(100);
+        CompletableFuture<Boolean> heavy = budget.newReservation().reserve(50, LONG, loop);
+        Reservation first = budget.newReservation();
+        Reservation second = budget.newReservation();
+        first.expedite(true);
+        second.expedite(true);
+        first.tryResize(6);
+        CompletableFuture<Boolean> light = second.reserve(6, LONG, loop);
+        assertThat(light).isNotDone();
+
+        first.close();
+
+        assertThat(world.await(light)).isTrue();
+        assertThat(heavy).isNotDone();
+    }
+
+    @Test
     void tellsLightClientsFromHeavyOnesUntilTheyPause() {
         RecentDemand demand = budget.demand();
         for (int i = 0; i < 128; i++) {

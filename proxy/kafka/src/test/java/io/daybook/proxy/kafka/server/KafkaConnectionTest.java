@@ -43,14 +43,17 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 final class KafkaConnectionTest {
+    private static final int SPARE_BYTES = BUDGET_BYTES / 16;
     private static final byte[] NO_RECORDS = {};
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     private final EmbeddedConnections port = new EmbeddedConnections(Authenticator.DISABLED);
     private final EmbeddedChannel channel = port.connect();
+    private final Reservation spare = port.requests.newReservation();
 
     @AfterEach
     void releasesEverything() {
+        spare.close();
         port.close();
         assertThat(port.requests.used()).isZero();
         assertThat(port.requests.waiting()).isZero();
@@ -206,8 +209,27 @@ final class KafkaConnectionTest {
         assertThat(port.requests.used()).isLessThan(1_000);
     }
 
+    /** Uses up the spare memory, in which the first requests of any connection would otherwise be served. */
+    private void occupySpareMemory() {
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES);
+            spare.expedite(true);
+            assertThat(spare.tryResize(SPARE_BYTES)).isTrue();
+        }
+    }
+
+    @Test
+    void servesALightConnectionWhileOthersHoldTheBudget() {
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES);
+            send(channel, produce(1, new byte[50_000]));
+            assertThat(port.calls).hasSize(1);
+        }
+    }
+
     @Test
     void waitsForMemoryButServesSmallRequests() {
+        occupySpareMemory();
         try (Reservation others = port.requests.newReservation()) {
             others.resize(BUDGET_BYTES);
             send(channel, produce(1, new byte[50_000]));
@@ -218,7 +240,7 @@ final class KafkaConnectionTest {
         }
         port.runTasks();
         assertThat(port.calls).hasSize(2);
-        assertThat(port.requests.used()).isGreaterThan(50_000);
+        assertThat(port.requests.used()).isGreaterThan(SPARE_BYTES + 50_000);
     }
 
     @Test
@@ -235,6 +257,7 @@ final class KafkaConnectionTest {
 
     @Test
     void closesConnectionsThatWaitTooLongForMemory() {
+        occupySpareMemory();
         try (Reservation others = port.requests.newReservation()) {
             others.resize(BUDGET_BYTES);
             send(channel, ints(3 << 20, 0));
@@ -247,13 +270,14 @@ final class KafkaConnectionTest {
 
     @Test
     void completesInterleavedRequestsThatExceedTheBudgetTogether() {
+        occupySpareMemory();
         byte[] request = produce(1, new byte[BUDGET_BYTES / 4]);
         List<EmbeddedChannel> clients = Stream.generate(port::connect).limit(8).toList();
         clients.forEach(client -> send(client, Arrays.copyOf(request, 4_000)));
         clients.forEach(client -> send(client, Arrays.copyOfRange(request, 4_000, request.length)));
 
         for (int call = 0; call < clients.size(); call++) {
-            assertThat(port.requests.used()).isLessThanOrEqualTo(BUDGET_BYTES);
+            assertThat(port.requests.used()).isLessThanOrEqualTo(BUDGET_BYTES + SPARE_BYTES);
             respond(call);
             port.runTasks();
         }
@@ -261,6 +285,7 @@ final class KafkaConnectionTest {
 
     @Test
     void evictsStalledSenderWhenMemoryIsScarce() {
+        occupySpareMemory();
         byte[] request = produce(1, new byte[BUDGET_BYTES * 2 / 5]);
         send(channel, Arrays.copyOf(request, request.length - 1));
         send(port.connect(), request);
