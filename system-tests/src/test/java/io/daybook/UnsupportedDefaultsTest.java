@@ -33,6 +33,7 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.processes",
             "ProxyNamespace.stream",
             "ProxyNamespace.createAtVersion",
+            "ProxyNamespace.cache",
             "ProxyNamespace.registry",
             "ProxyNamespace.systemStreams",
             "ProxyNamespace.topics",

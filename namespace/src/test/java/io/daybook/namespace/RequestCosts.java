@@ -1,8 +1,6 @@
 package io.daybook.namespace;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.time.Duration;
+import io.daybook.base.exec.Awaiting;
 import java.util.function.LongSupplier;
 
 /**
@@ -14,7 +12,6 @@ public final class RequestCosts {
     /** The metric that counts the metadata operations of a process. */
     public static final String METRIC = "daybook.metadata.seconds";
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     // Operations that a request leaves running fall into the next request of the sample.
     private static final int REQUESTS_PER_SAMPLE = 4;
 
@@ -40,21 +37,19 @@ public final class RequestCosts {
 
     /** @param preparation runs before each request, with the same number, and is not counted */
     public void assertAtMost(int limit, String name, Request preparation, Request request) throws Exception {
-        long lowest = Long.MAX_VALUE;
-        long start = System.nanoTime();
-        while (lowest > (long) limit * REQUESTS_PER_SAMPLE && System.nanoTime() - start < TIMEOUT.toNanos()) {
-            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
-                preparation.send(number + i);
-            }
-            long before = operations.getAsLong();
-            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
-                request.send(number++);
-            }
-            lowest = Math.min(lowest, operations.getAsLong() - before);
-        }
+        Awaiting.until(
+                "%s costs at most %d metadata operations".formatted(name, limit),
+                () -> sample(preparation, request) <= (long) limit * REQUESTS_PER_SAMPLE);
+    }
 
-        assertThat((double) lowest / REQUESTS_PER_SAMPLE)
-                .as("metadata operations of: %s", name)
-                .isLessThanOrEqualTo(limit);
+    private long sample(Request preparation, Request request) throws Exception {
+        for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+            preparation.send(number + i);
+        }
+        long before = operations.getAsLong();
+        for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+            request.send(number++);
+        }
+        return operations.getAsLong() - before;
     }
 }

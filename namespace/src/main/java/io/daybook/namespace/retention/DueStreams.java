@@ -5,7 +5,7 @@ import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +25,7 @@ final class DueStreams {
 
     private final Clock clock;
     private final long startNanos;
-    private final Map<StreamId, Due> byStream = new HashMap<>();
+    private final Map<StreamId, Due> byStream = new LinkedHashMap<>();
     private final TreeSet<Due> byTime = new TreeSet<>(Comparator.comparingLong(Due::nanos)
             .thenComparingLong(due -> due.stream().value()));
 

@@ -57,6 +57,9 @@ public final class Janitor implements AutoCloseable {
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
     private static final int PARTITION_PARALLELISM = 16;
 
+    /** The pause between two sweeps while events report all changes. */
+    private static final int SAFETY_SWEEP_INTERVALS = 15;
+
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamMaintenance maintenance;
@@ -107,7 +110,13 @@ public final class Janitor implements AutoCloseable {
         this.loop = loop;
         this.pacer = new Pacer(loop);
         this.audits = new PeriodicTask(loop, "the audit of " + layout.root(), auditInterval, this::auditOrphans);
-        this.sweeps = new PeriodicTask(loop, "the sweep of " + layout.root(), interval, this::sweep);
+        this.sweeps = new PeriodicTask(
+                loop,
+                "the sweep of " + layout.root(),
+                () -> followsChanges() && !scheduleIncomplete
+                        ? interval.multipliedBy(SAFETY_SWEEP_INTERVALS)
+                        : interval,
+                this::sweep);
         Duration frequent = interval.compareTo(URGENT_INTERVAL_MAX) < 0 ? interval : URGENT_INTERVAL_MAX;
         this.dueWork = new PeriodicTask(loop, "scheduled maintenance of " + layout.root(), frequent, this::runDueWork);
         this.rounds = new PeriodicTask(loop, "maintenance of " + layout.root(), interval, this::runRoundIfLeader);
@@ -364,9 +373,10 @@ public final class Janitor implements AutoCloseable {
                         loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor))))
                 .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors)))
                 .thenCompose(done -> deleteWithPages(stream))
-                .thenCompose(done -> ignoreMissingNode(store.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)))
-                .thenRun(() -> Deletions.LOG.info(
-                        "purged the metadata and cursors of a deleted stream from the trash stream={}", stream));
+                .thenCompose(done -> ignoreMissingNode(store.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
+                        .thenRun(() -> Deletions.LOG.info(
+                                "purged the metadata and cursors of a deleted stream from the trash stream={}",
+                                stream))));
     }
 
     private Promise<Void> auditOrphans() {

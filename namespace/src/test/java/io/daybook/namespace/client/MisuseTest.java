@@ -17,6 +17,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
@@ -234,6 +235,7 @@ class MisuseTest {
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
                 Map.entry(StreamConfig.class, () -> StreamConfig.DEFAULT),
                 Map.entry(WriterOptions.class, () -> WriterOptions.DEFAULT),
+                Map.entry(boolean.class, () -> false),
                 Map.entry(WriterClaim.class, () -> WriterClaim.NEW),
                 Map.entry(
                         WriterCommand.class, () -> WriterCommand.of(WriterCommand.Kind.BARRIER, AppendOptions.DEFAULT)),
@@ -356,7 +358,8 @@ class MisuseTest {
 
     /** Returns whether the method takes internal components, for whose correctness the caller is responsible. */
     private static boolean takesInternals(Method method) {
-        return List.of(method.getParameterTypes()).contains(RecoveryLimits.class);
+        return Stream.of(method.getParameterTypes())
+                .anyMatch(type -> type == RecoveryLimits.class || type == LedgerMetadata.class);
     }
 
     private static String name(Method method) {

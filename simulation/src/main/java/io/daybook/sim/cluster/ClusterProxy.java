@@ -112,10 +112,10 @@ final class ClusterProxy {
                     address(),
                     address -> cluster.proxy(address).streams(),
                     () -> node.alive() && generation == thisGeneration);
-            OwnedStreams owned =
-                    new OwnedStreams(client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
-            SharedTails tails = new SharedTails(
-                    client.namespace(), client.loops(), ProxyMemory.of(DataSize.mebibytes(64), node.clock()));
+            ProxyMemory memory = ProxyMemory.of(DataSize.mebibytes(64), node.clock());
+            OwnedStreams owned = new OwnedStreams(
+                    client.namespace(), Limits.idle(idleRelease), address(), links, memory.streams(), client.loops());
+            SharedTails tails = new SharedTails(client.namespace(), client.loops(), memory);
             streams = owned;
             service = new StreamService(
                     new ProxyComponents(client.namespace(), owned, tails, client.loops()),

@@ -260,9 +260,16 @@ class StreamsInUseTest {
         world.runFor(Duration.ofMinutes(1));
 
         assertThat(seal).isDone();
-        assertThat(seal.isCompletedExceptionally()
-                        || world.await(operator.describe("t")).sealed())
-                .isTrue();
+        boolean sealed = world.await(operator.describe("t")).sealed();
+        if (seal.isCompletedExceptionally()) {
+            assertThatThrownBy(() -> world.await(seal))
+                    .isInstanceOfSatisfying(
+                            StreamException.class,
+                            failure -> assertThat(sealed && failure.outcome() == StreamException.Outcome.NOT_APPLIED)
+                                    .isFalse());
+        } else {
+            assertThat(sealed).isTrue();
+        }
     }
 
     @Test

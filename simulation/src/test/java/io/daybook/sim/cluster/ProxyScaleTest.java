@@ -1,0 +1,163 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.StreamMemory;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.Retention;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** The load on the metadata store and the state of a proxy stay bounded, however many streams there are or were. */
+class ProxyScaleTest {
+
+    private static final Caller CALLER = Caller.unrestricted("test");
+
+    private final SimWorld world = new SimWorld(1);
+    private SimCluster cluster;
+    private Namespace operator;
+
+    private void start() {
+        cluster = new SimCluster(world, 2, true);
+        operator = world.await(cluster.connect(cluster.newNode("operator"))).namespace();
+        // The proxies learn of each other.
+        world.runFor(Duration.ofSeconds(10));
+    }
+
+    @Test
+    void idleStreamsShareTheRenewalOfTheirLeases() {
+        start();
+        write("few-", 5);
+        long few = idleRequests();
+        write("many-", 200);
+
+        // A lease of this cluster is renewed eight times in a period. A renewal of its own costs two requests.
+        assertThat(idleRequests() - few).isLessThan(2 * 200);
+    }
+
+    /** Returns the requests of the quietest of several periods, which leaves out the sweeps and audits. */
+    private long idleRequests() {
+        world.runFor(Duration.ofMinutes(3));
+        long lowest = Long.MAX_VALUE;
+        for (int window = 0; window < 6; window++) {
+            long before = proxyRequests();
+            world.runFor(Duration.ofSeconds(20));
+            lowest = Math.min(lowest, proxyRequests() - before);
+        }
+        return lowest;
+    }
+
+    private long proxyRequests() {
+        return cluster.proxies().stream()
+                .mapToLong(proxy -> proxy.node().metaStore().requests())
+                .sum();
+    }
+
+    @Test
+    void appliesRetentionWithoutRecursiveWatches() {
+        world.metadata().disableTreeWatches();
+        start();
+        write("s", 1);
+        world.await(operator.configure("s0", config -> config.withRetention(Retention.of(Duration.ofMinutes(1)))));
+
+        world.runFor(Duration.ofMinutes(10));
+
+        assertThat(world.await(operator.describe("s0")).head()).isEqualTo(1);
+    }
+
+    @Test
+    void evensOutTheStreamsAfterARestart() {
+        start();
+        ClusterProxy restarted = cluster.proxies().get(0);
+        restarted.node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        write("s", 60);
+
+        restarted.node().restart();
+        world.runFor(Duration.ofMinutes(2));
+
+        assertThat(cluster.proxies())
+                .allSatisfy(proxy -> assertThat(owned(proxy)).isBetween(24, 36));
+    }
+
+    @Test
+    void releasesIdleStreamsToMakeRoomForOthers() {
+        start();
+        cluster.proxies().get(0).node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        ClusterProxy proxy = cluster.proxies().get(1);
+        StreamMemory memory = service().memory().streams();
+        // Something else takes all but the memory of about 40 streams.
+        int taken = 0;
+        while (memory.excessStreams() == 0 && memory.tryOwn()) {
+            taken++;
+        }
+        for (int i = 0; i < 40; i++) {
+            memory.releaseOwned();
+        }
+
+        for (int round = 0; round < 4; round++) {
+            write("round" + round + "-", 30);
+            world.runFor(Duration.ofSeconds(20));
+        }
+
+        assertThat(taken).isGreaterThan(40);
+        assertThat(owned(proxy)).isBetween(1, 45);
+        assertThat(world.await(proxy.streams().ownedNames())).contains("round3-29");
+    }
+
+    @Test
+    void returnsToItsLevelAfterChurn() {
+        start();
+        churn("first-");
+        long nodes = leaves("/daybook");
+
+        churn("second-");
+
+        assertThat(leaves("/daybook")).isEqualTo(nodes);
+        assertThat(cluster.ledgers()).isEmpty();
+        assertThat(cluster.proxies())
+                .allSatisfy(proxy -> assertThat(owned(proxy)).isZero());
+    }
+
+    private void churn(String prefix) {
+        write(prefix, 30);
+        IntStream.range(0, 30).forEach(i -> world.await(operator.delete(prefix + i)));
+        world.runFor(Duration.ofMinutes(5));
+    }
+
+    /** Counts the nodes below {@code path}, except the buckets, which stay once they are created. */
+    private long leaves(String path) {
+        boolean bucket = path.matches(".*/[0-9a-f]{2}");
+        return (bucket ? 0 : 1)
+                + world.metadata().children(path).stream()
+                        .mapToLong(child -> leaves(path + "/" + child))
+                        .sum();
+    }
+
+    private void write(String prefix, int count) {
+        for (int i = 0; i < count; i++) {
+            world.await(operator.create(prefix + i));
+            world.await(service()
+                    .writes()
+                    .append(CALLER, StreamRef.named(prefix + i), List.of(LogRecord.of("r")), AppendOptions.DEFAULT));
+        }
+    }
+
+    private StreamService service() {
+        return Objects.requireNonNull(cluster.proxies().get(1).service());
+    }
+
+    private int owned(ClusterProxy proxy) {
+        return world.await(Objects.requireNonNull(proxy.streams()).ownedNames()).size();
+    }
+}
