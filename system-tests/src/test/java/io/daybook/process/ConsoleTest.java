@@ -182,8 +182,9 @@ class ConsoleTest {
         for (Page page : PAGES) {
             open(page);
             // The time input is removed, because the browser gives it several tab stops. Redraws would restore it.
-            browser.executeScript("document.querySelector('[type=datetime-local]')?.closest('form').remove();"
+            browser.executeAsyncScript("const done = arguments[0]; requestAnimationFrame(() => setTimeout(done));"
                     + "window.requestAnimationFrame = () => 1");
+            browser.executeScript("document.querySelector('[type=datetime-local]')?.closest('form').remove()");
             long controls = (long)
                     browser.executeScript(
                             "return document.querySelectorAll('a[href], button:enabled, input, summary, [tabindex=\"0\"]').length");
