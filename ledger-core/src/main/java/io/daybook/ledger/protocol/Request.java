@@ -203,7 +203,7 @@ public sealed interface Request {
     /**
      * Reads the latest explicit LAC packet and the last entry.
      *
-     * @param firstWantedEntry if not negative, the response also tells whether the ledger is fenced, and omits an entry with a lower id
+     * @param firstWantedEntry if not negative, the response also reports whether the ledger is fenced, and omits an entry with a lower id
      */
     record ReadLac(Tag tag, long ledgerId, long firstWantedEntry) implements Request {
         public ReadLac {

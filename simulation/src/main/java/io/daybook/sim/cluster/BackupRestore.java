@@ -86,7 +86,7 @@ final class BackupRestore {
 
     /**
      * Repeats the command until no stream is held. The operator accepts a loss of data after the transient faults have ended, if a bookie
-     * is gone for good or repeating does not help. The later checks show that no record was lost all the same.
+     * is permanently lost or repeating does not help. The later checks verify that no record was lost.
      */
     void reconcileAll(List<BookieId> drained, boolean bookieLost) {
         for (int run = 0; run <= RUNS_MAX; run++) {

@@ -175,7 +175,7 @@ final class CachedStream {
         return query.result;
     }
 
-    /** The writer of this process may know segments that the store can no longer tell. */
+    /** The writer of this process may know segments that cannot be read from the store during an outage. */
     private @Nullable StreamMetadata bestKnown() {
         OwnedMetadata writer = owned.get();
         if (writer != null

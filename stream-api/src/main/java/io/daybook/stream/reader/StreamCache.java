@@ -88,7 +88,7 @@ public final class StreamCache implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the cached stream that last had this name, or null. Only a {@link #snapshot} tells whether it still has. */
+    /** Returns the cached stream that last had this name, or null. A {@link #snapshot} must confirm the name. */
     public @Nullable StreamId lastId(String name) {
         return ids.get(name);
     }

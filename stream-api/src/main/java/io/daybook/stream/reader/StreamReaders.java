@@ -159,7 +159,7 @@ public final class StreamReaders {
     /**
      * Where the state of a stream comes from while a position is resolved and a reader is opened.
      *
-     * @param isCurrent tells whether a watch of {@code handle} would report every change after the given metadata
+     * @param isCurrent returns whether a watch of {@code handle} would report every change after the given metadata
      */
     private record Source(
             StreamId stream,

@@ -567,7 +567,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
     }
 
-    /** Only the operator can tell whether {@code cluster restore} gets all records back. */
+    /** Whether all records return is unknown until {@code cluster restore} has finished. */
     private String describeRollback(StreamMetadata newer) {
         return (RestoreMutations.backupEnd(newer).isPresent()
                         ? "stream %s was restored from a backup that lacks records before offset %d; once 'daybook cluster restore' has finished without a loss in this stream, open a new reader at the same position"
