@@ -55,6 +55,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: the public methods may be called from any thread. An instance runs once, on the loop of its {@link RepairAccess}.
  */
 public final class Reconciliation {
+    /** Starts the reason for keeping a ledger whose entries may have been deleted, or may be on bookies that are down. */
+    public static final String UNANSWERED = "no responding bookie has an entry of it, but ";
+
     private static final int PARALLELISM = 64;
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
 
@@ -382,7 +385,7 @@ public final class Reconciliation {
             } else if (metadata == null) {
                 keep(ledger, "", "", "no running bookie has an entry of it");
             } else {
-                noteIfDeleted(ledger, metadata.value());
+                noteIfDeleted(ledger, metadata.value(), probe.doubt());
             }
         });
     }
@@ -390,8 +393,10 @@ public final class Reconciliation {
     /**
      * Notes an unreferenced ledger that once had entries, and whose entries are gone. Nothing else would delete it,
      * because it cannot be recovered or repaired. An empty one may be the next segment of a running writer.
+     *
+     * @param doubt why a bookie may still have entries, or null
      */
-    private void noteIfDeleted(LedgerId ledger, LedgerMetadata metadata) {
+    private void noteIfDeleted(LedgerId ledger, LedgerMetadata metadata, @Nullable String doubt) {
         String namespace = SegmentLedgers.namespace(metadata);
         SegmentLedgers.Creator creator = namespace == null ? null : SegmentLedgers.creator(metadata, namespace);
         boolean hadEntries =
@@ -400,6 +405,9 @@ public final class Reconciliation {
             Label label =
                     new Label(ledger, creator.stream().value(), 0, creator.epoch(), SegmentOrigin.getDefaultInstance());
             findings.unreferenced().add(new Findings.Unreferenced(new NamespaceLayout(namespace), label));
+            if (doubt != null) {
+                findings.needed().add(keep(ledger, namespace, creator.stream().toString(), UNANSWERED + doubt));
+            }
         }
     }
 

@@ -105,7 +105,7 @@ public record ClusterLayout(
                             done -> inSameSession(store, session.get(), uri).get(root + "/INSTANCEID", loop))
                     .thenCompose(node -> {
                         String instance = node == null ? null : instanceId(root, node.data());
-                        return new ExtensionRoot(store, root, loop)
+                        return new ExtensionRoot(inSameSession(store, session.get(), uri), root, loop)
                                 .find(instance)
                                 .thenApply(extensionRoot -> new ClusterLayout(root, tree, instance, extensionRoot));
                     });

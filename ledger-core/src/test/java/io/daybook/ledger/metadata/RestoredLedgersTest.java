@@ -97,14 +97,15 @@ final class RestoredLedgersTest {
         assertThat(LedgerTree.isId("9223372036854775808")).isFalse();
     }
 
-    @Test
-    void createsNothingIfTheMetadataIsLostWhileAClusterIsOpened() {
+    @ParameterizedTest
+    @ValueSource(strings = {"/ledgers/LAYOUT", "/ledgers/INSTANCEID"})
+    void createsNothingIfTheMetadataIsLostWhileAClusterIsOpened(String lastRead) {
         init("hierarchical");
         MetaStore store = new ForwardingMetaStore(node.metaStore()) {
             @Override
             public Promise<MetaStore.@Nullable Node> get(String path, Loop caller) {
                 Promise<MetaStore.@Nullable Node> read = super.get(path, caller);
-                return !path.equals("/ledgers/LAYOUT")
+                return !path.equals(lastRead)
                         ? read
                         : read.thenCompose(found -> {
                             world.metadata().lose();
@@ -119,6 +120,7 @@ final class RestoredLedgersTest {
                         MetaException.class,
                         failure -> assertThat(failure.kind()).isEqualTo(MetaException.Kind.UNAVAILABLE));
         assertThat(world.metadata().node("/ledgers")).isNull();
+        assertThat(world.metadata().node("/ledgers-daybook")).isNull();
     }
 
     @Test

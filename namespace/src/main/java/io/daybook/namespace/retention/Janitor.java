@@ -105,7 +105,8 @@ public final class Janitor implements AutoCloseable {
         this.layout = layout;
         this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
-        this.orphans = new OrphanAudit(layout.root(), streams, ledgers, loop);
+        this.restore = new RestoreGuard(store);
+        this.orphans = new OrphanAudit(layout.root(), streams, ledgers, restore, loop);
         this.auditInterval = config.auditInterval();
         this.loop = loop;
         this.pacer = new Pacer(loop);
@@ -125,7 +126,7 @@ public final class Janitor implements AutoCloseable {
                 new PeriodicTask(loop, "urgent maintenance of " + layout.root(), frequent, this::runUrgentWork);
         this.election = LeaderElection.singleNode(
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
-        this.restore = new RestoreGuard(store);
+
         ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
         List<Loop> loops = ledgers.loops().all();
         this.worker = new RewriteWorker(

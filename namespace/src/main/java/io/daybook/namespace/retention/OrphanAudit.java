@@ -8,6 +8,7 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -33,6 +34,7 @@ final class OrphanAudit {
     private final String namespace;
     private final StreamMetadataStore streams;
     private final LedgerClient ledgers;
+    private final RestoreGuard restore;
     private final Loop loop;
     private final OpenOptions options;
 
@@ -41,7 +43,8 @@ final class OrphanAudit {
      *
      * @param namespace the path of the namespace, as stored in the metadata of its ledgers
      */
-    OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, Loop loop) {
+    OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, RestoreGuard restore, Loop loop) {
+        this.restore = restore;
         this.namespace = namespace;
         this.streams = streams;
         this.ledgers = ledgers;
@@ -65,7 +68,9 @@ final class OrphanAudit {
     private Promise<Void> auditLedger(LedgerId ledger) {
         return loop.adopt(ledgers.metadata(ledger))
                 .thenCompose(metadata -> isOrphan(ledger, SegmentLedgers.creator(metadata, namespace)))
-                .thenCompose(orphan -> orphan ? deleteIfEmpty(ledger) : loop.completed(null))
+                // An audit of many ledgers takes hours, so a restore may have begun since its start.
+                .thenCompose(orphan ->
+                        orphan ? restore.unlessRestoring(() -> deleteIfEmpty(ledger), loop) : loop.completed(null))
                 .recoverWith(Exception.class, failure -> {
                     // A ledger may have been deleted since it was listed.
                     if (!(failure instanceof LedgerException.NoSuchLedger)) {

@@ -2,6 +2,7 @@ package io.daybook.sim.cluster;
 
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.ledger.BookieId;
 import io.daybook.sim.SimWorld;
@@ -146,7 +147,11 @@ final class BackupRestore {
 
     void resumeCollection() {
         checkHeads();
-        List<LedgerOutcome> needed = tool.neededLedgers();
+        // The operator accepts the risk that a lost bookie has entries. The checks of the records show if that was
+        // wrong.
+        List<LedgerOutcome> needed = tool.neededLedgers().stream()
+                .filter(row -> !row.reason().startsWith(Reconciliation.UNANSWERED))
+                .toList();
         if (!needed.isEmpty()) {
             throw Invariant.RESTORE_SAFE.violation("the restore has left out " + needed);
         }

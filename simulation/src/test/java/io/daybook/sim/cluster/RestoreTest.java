@@ -1,12 +1,14 @@
 package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
@@ -29,16 +31,20 @@ import io.daybook.stream.Records;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.StreamRecord;
@@ -335,9 +341,45 @@ class RestoreTest {
         assertThat(new StorageChecks(cluster).missingCopy(Set.of(ledger))).isNull();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void deletesALedgerThatHasMetadataButNoStreamLists(boolean streamDeleted) {
+    @Test
+    void ignoresChangesThatBeganBeforeTheLoss() {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        world.await(writer.append(LogRecord.of("r")));
+        StreamId id = describe().id();
+        backUp(Source.BACKUP).run();
+        SimNode late = cluster.newNode("late");
+        StreamMetadataHandle handle =
+                new StreamMetadataHandle(new StreamNodes(late.metaStore(), layout()), id, late.loop("main"));
+        Deadline deadline = Deadline.after(late.clock(), Duration.ofMinutes(1));
+        StreamMetadata held = world.await(handle.read(deadline));
+        StreamOwner self = new StreamOwner("late", "", 0);
+
+        assertThatThrownBy(() -> world.await(
+                        handle.change(new OwnerMutations(self, held.epoch() + 1, 0, 0).claim(), deadline, () -> true)))
+                .isInstanceOf(StreamException.OwnershipLost.class);
+        assertThat(held.unended()).isNotEmpty();
+        assertThat(new UpkeepMutations(0, 0)
+                        .endAbandoned(held.epoch(), List.of(), held.tail(), -1, 0)
+                        .done(held))
+                .isTrue();
+    }
+
+    @Test
+    void refusesToDeleteAnUnlistedLedgerWhoseBookiesAreDown() {
+        long unlisted = writeUnlistedSegment();
+        backUp(Source.FILES).run();
+        reconcile();
+
+        Objects.requireNonNull(cluster.ledgers().get(unlisted))
+                .lastFragment()
+                .bookies()
+                .forEach(bookie -> cluster.bookie(bookie).node().kill());
+
+        assertThat(tool.neededLedgers()).extracting(LedgerOutcome::ledger).containsExactly(Long.toString(unlisted));
+    }
+
+    private long writeUnlistedSegment() {
         world.await(namespace.create("s", PLAIN));
         writeSegment(0, 5);
         String path = layout().stream(describe().id());
@@ -346,6 +388,13 @@ class RestoreTest {
         long unlisted = describe().segments().get(1).ledger();
         // A writer that has outlived a restore writes to a ledger which its stream then does not list.
         world.await(application.metaStore().cas(path, earlier, MetaStore.ANY_VERSION, application.loop("tool")));
+        return unlisted;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletesALedgerThatHasMetadataButNoStreamLists(boolean streamDeleted) {
+        long unlisted = writeUnlistedSegment();
         if (streamDeleted) {
             cluster.proxies().forEach(proxy -> proxy.node().kill());
             world.await(world.await(cluster.connect(cluster.newNode("operator")))

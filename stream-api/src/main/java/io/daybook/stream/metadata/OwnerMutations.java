@@ -39,7 +39,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 // A proxy can remove the leader without raising the epoch.
                 boolean replaced =
                         role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
-                if (ended != null || (metadata.epoch() == epoch - 1 && !replaced)) {
+                // A claim that began before the metadata was lost may find the same epoch in the backup.
+                boolean claimable = metadata.epoch() == epoch - 1 && !RestoreMutations.isHeld(metadata);
+                if (ended != null || (claimable && !replaced)) {
                     return ended;
                 }
                 return ownershipLost(metadata);

@@ -166,7 +166,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 "end-abandoned",
                 current -> current.epoch() != epoch
                         || current.owner() != null
-                        || current.unended().isEmpty(),
+                        || current.unended().isEmpty()
+                        || RestoreMutations.isHeld(current),
                 current -> current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis)
                         .with(next -> {
                             if (sealedOffset >= 0) {
