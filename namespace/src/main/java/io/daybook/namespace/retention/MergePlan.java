@@ -19,6 +19,7 @@ final class MergePlan {
     private static final int SEGMENTS_MAX = 128;
     private static final long SMALL_BYTES_MAX = 8 << 20;
     private static final long RUN_BYTES_MAX = 1 << 30;
+    // An age limit may be set later. Only the shortest run, which a rarely written stream has, may span more than this.
     private static final long SPAN_MILLIS_MAX = Duration.ofDays(7).toMillis();
 
     // A segment expires only as a whole, so a run spans at most this fraction of a retention limit.
@@ -41,7 +42,7 @@ final class MergePlan {
                         Math.min(RUN_BYTES_MAX, segmentBytes),
                         retention.sizeMax().bytes()),
                 retention.unreadSizeMax().bytes());
-        long spanMillisMax = within(SPAN_MILLIS_MAX, retention.ageMax().toMillis());
+        long spanMillisMax = within(Long.MAX_VALUE, retention.ageMax().toMillis());
 
         ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
         long bytes = 0;
@@ -50,6 +51,7 @@ final class MergePlan {
                     && segment.state() == SegmentInfo.State.CLOSED
                     && segment.lastEntry() >= 0
                     && hasTrueTimes(segment)
+                    && !(segment.lineage().isMerged() && spanMillis(segment, segment) > SPAN_MILLIS_MAX)
                     && segment.bytes() <= smallBytes
                     && segment.startOffset() >= stream.head()
                     && segment.closedMillis() < closedBeforeMillis;
@@ -57,7 +59,8 @@ final class MergePlan {
                     && (!eligible
                             || run.size() == SEGMENTS_MAX
                             || bytes + segment.bytes() > bytesMax
-                            || segment.closedMillis() - beganMillis(run.getFirst()) > spanMillisMax)) {
+                            || (run.size() >= SEGMENTS_MIN && spanMillis(run.getFirst(), segment) > SPAN_MILLIS_MAX)
+                            || spanMillis(run.getFirst(), segment) > spanMillisMax)) {
                 if (run.size() >= SEGMENTS_MIN) {
                     return List.copyOf(run);
                 }
@@ -88,8 +91,8 @@ final class MergePlan {
     }
 
     /** A merged segment has the creation time of its last part. */
-    private static long beganMillis(SegmentInfo segment) {
-        return segment.lineage().isMerged() ? segment.startTimestamp() : segment.createdMillis();
+    private static long spanMillis(SegmentInfo first, SegmentInfo last) {
+        return last.closedMillis() - (first.lineage().isMerged() ? first.startTimestamp() : first.createdMillis());
     }
 
     /** A retention limit of zero means unlimited. */

@@ -11,6 +11,7 @@ import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.Retention;
+import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -116,6 +117,24 @@ class ProxyScaleTest {
     }
 
     @Test
+    void mergesTheLedgersOfARarelyWrittenStream() {
+        start();
+        write("s", 1);
+        for (int i = 1; i < 60; i++) {
+            // A writer that asks for the stream causes the same release as the idle timeout, which is a day here.
+            world.runFor(Duration.ofSeconds(30));
+            world.await(world.await(operator.openWriter("s0", WriterOptions.waiting(Duration.ofMinutes(1))))
+                    .close());
+            append("s0");
+        }
+
+        assertThat(world.await(operator.describe("s0")).tail()).isEqualTo(60);
+        world.runFor(Duration.ofMinutes(15));
+        // Fewer than 16 segments wait for the next merge.
+        assertThat(cluster.ledgers()).hasSizeLessThan(20);
+    }
+
+    @Test
     void returnsToItsLevelAfterChurn() {
         start();
         churn("first-");
@@ -147,10 +166,14 @@ class ProxyScaleTest {
     private void write(String prefix, int count) {
         for (int i = 0; i < count; i++) {
             world.await(operator.create(prefix + i));
-            world.await(service()
-                    .writes()
-                    .append(CALLER, StreamRef.named(prefix + i), List.of(LogRecord.of("r")), AppendOptions.DEFAULT));
+            append(prefix + i);
         }
+    }
+
+    private void append(String name) {
+        world.await(service()
+                .writes()
+                .append(CALLER, StreamRef.named(name), List.of(LogRecord.of("r")), AppendOptions.DEFAULT));
     }
 
     private StreamService service() {

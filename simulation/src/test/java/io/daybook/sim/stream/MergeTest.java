@@ -226,6 +226,23 @@ class MergeTest {
     }
 
     @Test
+    void mergesTheSegmentsOfAStreamThatIsWrittenDaily() {
+        enableMerging();
+        world.await(namespace.create("s"));
+        for (int i = 0; i < SEGMENTS; i++) {
+            append(i);
+            world.sim.runFor(Duration.ofDays(1));
+        }
+
+        world.janitor();
+        world.sim.runFor(UNTIL_MERGED);
+
+        // Two runs of 16 days, which are not merged again, and the rest.
+        assertThat(segments()).isEqualTo(2 + SEGMENTS - 32);
+        assertThat(world.readAll(namespace, "s")).hasSize(SEGMENTS);
+    }
+
+    @Test
     void spansAtMostAQuarterOfTheRetention() {
         enableMerging();
         world.await(namespace.create("s", StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofHours(8)))));
