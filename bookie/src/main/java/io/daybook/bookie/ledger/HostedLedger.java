@@ -415,9 +415,15 @@ public final class HostedLedger {
         return reused() ? null : storedLacPacket();
     }
 
-    /** Returns whether the ledger's state makes this bookie refuse the adds of its writer. */
-    public boolean rejectsWriter() {
-        return fenced || suspect || deleted || reused();
+    /**
+     * Returns whether the ledger's state makes this bookie refuse the adds of its writer, or null if it cannot tell. A read-only
+     * bookie has probably been replaced, and would then not be fenced.
+     */
+    public @Nullable Boolean rejectsWriter() {
+        if (fenced || suspect || deleted || reused()) {
+            return true;
+        }
+        return services.gate().refuses(false, false) ? null : Boolean.FALSE;
     }
 
     private byte @Nullable [] storedLacPacket() {

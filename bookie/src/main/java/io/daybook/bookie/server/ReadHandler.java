@@ -291,7 +291,7 @@ final class ReadHandler {
                         read.ledgerId(),
                         lacPacket(ledger),
                         wanted ? body : null,
-                        read.firstWantedEntry() < 0 ? null : Boolean.valueOf(ledger.rejectsWriter())));
+                        read.firstWantedEntry() < 0 ? null : ledger.rejectsWriter()));
             }
 
             @Override

@@ -51,6 +51,7 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
                 components.streams(),
                 components.ledgers(),
                 components.writers()::ownedMetadata,
+                components.writers().ownerLease(),
                 Runtime.getRuntime().maxMemory() / HEAP_DIVISOR,
                 components.loops());
         this.figures = new FiguresIndex(namespace, this, events, components.loop());

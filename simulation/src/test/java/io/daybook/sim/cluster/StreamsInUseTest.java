@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Appended;
@@ -22,6 +24,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
@@ -77,6 +80,50 @@ class StreamsInUseTest {
                 assertThat(texts(read(proxy, stream, StartPosition.head()))).startsWith("first");
             }
         }
+    }
+
+    @Test
+    void anotherProxyTrustsTheBookiesOnlyForOneLease() {
+        world.metadata().outage(true);
+        world.runFor(cluster.namespaceConfig().writer().ownerLease().plusSeconds(10));
+
+        assertThatThrownBy(() -> read(other(), NAME, StartPosition.head()))
+                .isInstanceOf(StreamException.Unavailable.class);
+    }
+
+    @Test
+    void aDrainedBookieDoesNotConfirmAnOldTail() {
+        world.await(operator.create("t", StreamConfig.DEFAULT.withReplication(new Replication(1, 1, 1))));
+        StreamRef stream = StreamRef.named("t");
+        append(owner("s"), stream, "a");
+        world.runFor(Duration.ofMillis(200));
+        ClusterProxy reader = cluster.proxies().stream()
+                .filter(proxy -> !owns(proxy, "t"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(texts(read(reader, stream, StartPosition.head()))).containsExactly("a");
+        long ledger = world.await(operator.describe("t")).segments().get(0).ledger();
+        BookieId drained = Objects.requireNonNull(cluster.ledgers().get(ledger))
+                .lastFragment()
+                .bookies()
+                .get(0);
+
+        reader.node().metaStore().stall(STALL);
+        SimNode tool = cluster.newNode("tool");
+        world.await(new OperatorCommandStore(tool.metaStore(), cluster.layout())
+                .update(drained, commands -> commands.withReadOnly(true), tool.loop("main")));
+        world.runFor(Duration.ofMillis(200));
+        append(owner("t"), stream, "b");
+        world.runFor(Duration.ofMillis(200));
+
+        assertThat(texts(read(reader, stream, StartPosition.head()))).containsExactly("a", "b");
+    }
+
+    private ClusterProxy other() {
+        return cluster.proxies().stream()
+                .filter(proxy -> !owns(proxy, "s"))
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +47,7 @@ final class CachedStream {
     private final StreamMetadataStore store;
     private final LedgerClient client;
     private final Supplier<@Nullable OwnedMetadata> owned;
+    private final LongPredicate leaseValid;
     private final Consumer<CachedStream> onUpdate;
     private final Loop loop;
     private final StreamMetadataHandle handle;
@@ -63,20 +65,26 @@ final class CachedStream {
     private long changes = 1;
     private long changesRead;
     private long usedNanos;
+    private long readNanos;
 
     // Whether the last read was slow or has failed, so that the bookies are asked first even after a change.
     private boolean storeSlow;
     // The confirmations that still wait for a slow bookie. Until they end, the store is asked instead.
     private int slowConfirmations;
 
-    /** @param onUpdate called after the metadata has changed */
+    /**
+     * @param leaseValid tests whether the store was in contact recently, given the time of the last read
+     * @param onUpdate called after the metadata has changed
+     */
     CachedStream(
             StreamId id,
             StreamMetadataStore store,
             LedgerClient client,
             Supplier<@Nullable OwnedMetadata> owned,
+            LongPredicate leaseValid,
             Consumer<CachedStream> onUpdate,
             Loop loop) {
+        this.leaseValid = leaseValid;
         this.id = id;
         this.store = store;
         this.client = client;
@@ -139,6 +147,7 @@ final class CachedStream {
     private Promise<StreamMetadata> read() {
         long changesBefore = changes;
         long sessionBefore = store.sessionId();
+        long startNanos = loop.clock().nanos();
         return handle.read(Deadline.after(loop.clock(), TIMEOUT)).whenComplete((found, failure) -> {
             storeSlow &= failure != null;
             if (found != null) {
@@ -148,6 +157,7 @@ final class CachedStream {
                     witness.clear();
                 }
                 changesRead = changesBefore;
+                readNanos = startNanos;
                 update(found);
             } else if (Futures.cause(failure) instanceof StreamException.Deleted) {
                 metadata = null;
@@ -207,7 +217,8 @@ final class CachedStream {
 
         void askBookies() {
             StreamMetadata known = bestKnown();
-            if (known == null || slowConfirmations > 0) {
+            // A proxy that alone has lost the store would never learn that the cached bookies have been replaced.
+            if (known == null || slowConfirmations > 0 || (owned.get() == null && !leaseValid.test(readNanos))) {
                 askStore();
             } else if (!askingBookies) {
                 askingBookies = true;

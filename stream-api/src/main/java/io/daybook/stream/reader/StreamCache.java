@@ -42,6 +42,7 @@ public final class StreamCache implements AutoCloseable {
     private final StreamMetadataStore store;
     private final LedgerClient ledgers;
     private final Function<StreamId, @Nullable OwnedMetadata> owned;
+    private final Duration lease;
     private final Loops loops;
     private final List<Shard> shards;
     private final Map<String, StreamId> ids = new ConcurrentHashMap<>();
@@ -69,6 +70,7 @@ public final class StreamCache implements AutoCloseable {
 
     /**
      * @param owned returns what the writer of this process knows, on the stream's loop
+     * @param lease how long the bookies may confirm the streams of other processes without contact to the metadata store
      * @param bytesMax the heap for the streams that have no open reader
      */
     public StreamCache(
@@ -76,8 +78,10 @@ public final class StreamCache implements AutoCloseable {
             StreamMetadataStore store,
             LedgerClient ledgers,
             Function<StreamId, @Nullable OwnedMetadata> owned,
+            Duration lease,
             long bytesMax,
             Loops loops) {
+        this.lease = lease;
         this.readers = readers;
         this.store = store;
         this.ledgers = ledgers;
@@ -131,10 +135,12 @@ public final class StreamCache implements AutoCloseable {
         // The least recently used stream comes first.
         private final Map<StreamId, Entry> entries = new LinkedHashMap<>();
         private long bytes;
+        private long connectedNanos;
 
         Shard(Loop loop, long bytesMax) {
             this.loop = loop;
             this.bytesMax = bytesMax;
+            this.connectedNanos = loop.clock().nanos();
             this.expiry = new PeriodicTask(loop, "the expiry of cached streams", EXPIRY_INTERVAL, this::expire);
         }
 
@@ -143,11 +149,30 @@ public final class StreamCache implements AutoCloseable {
             if (entry == null) {
                 expiry.start(EXPIRY_INTERVAL);
                 evict();
-                entry = new Entry(new CachedStream(id, store, ledgers, () -> owned.apply(id), this::onUpdate, loop));
+                entry = new Entry(new CachedStream(
+                        id,
+                        store,
+                        ledgers,
+                        () -> owned.apply(id),
+                        readNanos -> isLeaseValid(id, readNanos),
+                        this::onUpdate,
+                        loop));
                 resize(entry, STREAM_BYTES);
             }
             entries.put(id, entry);
             return entry.stream;
+        }
+
+        private boolean isLeaseValid(StreamId id, long readNanos) {
+            long now = loop.clock().nanos();
+            noteConnection(id);
+            return Math.min(now - connectedNanos, now - readNanos) < lease.toNanos();
+        }
+
+        private void noteConnection(StreamId any) {
+            if (store.eventEpoch(any) > 0) {
+                connectedNanos = loop.clock().nanos();
+            }
         }
 
         private void onUpdate(CachedStream stream) {
@@ -191,6 +216,7 @@ public final class StreamCache implements AutoCloseable {
         }
 
         private Promise<Void> expire() {
+            entries.keySet().stream().findFirst().ifPresent(this::noteConnection);
             long now = loop.clock().nanos();
             entries.values().stream()
                     .filter(entry -> !entry.stream.isInUse()

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the tail of a stream from cached metadata, and has the bookies confirm that this metadata is recent enough. If the last
@@ -26,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the stream's loop.
  */
 final class TailWitness {
+    private static final Logger LOG = LoggerFactory.getLogger(TailWitness.class);
+
     private final CachedLedgers ledgers;
     private final Loop loop;
     private final Map<LedgerId, Progress> progress = new TreeMap<>();
@@ -72,8 +76,14 @@ final class TailWitness {
         }
         List<SegmentInfo> unended = stream.unended();
         progress.keySet().retainAll(unended.stream().map(SegmentInfo::ledger).toList());
-        // The query with the metadata store reports the cause of a failure.
-        return confirm(stream, unended, new TreeMap<>(), false).exceptionally(unconfirmed -> null);
+
+        return confirm(stream, unended, new TreeMap<>(), false).exceptionally(unconfirmed -> {
+            LOG.debug(
+                    "the bookies cannot confirm the tail of stream {}; reading its metadata",
+                    stream.name(),
+                    unconfirmed);
+            return null;
+        });
     }
 
     /** @param afterEndMarker whether the segment before {@code segments} has an end that the metadata does not record yet */

@@ -79,6 +79,11 @@ public final class StreamWriters {
         this.claims = new Claims(ownership);
     }
 
+    /** Returns how long a writer may continue without contact to the metadata store. */
+    public Duration ownerLease() {
+        return settings.ownerLease();
+    }
+
     /** Returns the committed tail of {@code stream} if this client has a writer open for it, and otherwise 0. */
     public long committedTail(StreamId stream) {
         StreamWriter writer = writers.get(stream);
