@@ -90,7 +90,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                         (name, value, cause) -> forgetPartitions(value == null ? null : value.peek()))
                 .build();
         this.namesById = cacheBuilder(loop).build();
-        this.names = new RefreshingValue<>(store::names, loop);
+        this.names = new RefreshingValue<>(store::names, () -> callbacks.forEach(Runnable::run), loop);
     }
 
     private static Caffeine<Object, Object> cacheBuilder(Loop loop) {
@@ -128,7 +128,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             } catch (StreamException.Invalid invalid) {
                 return CompletableFuture.failedFuture(invalid);
             }
-            cached = topics.get(name, absent -> new RefreshingValue<>(() -> read(name), loop));
+            cached =
+                    topics.get(name, absent -> new RefreshingValue<>(() -> read(name), () -> reportChange(name), loop));
         }
         return cached.get(effective(maxAge), changes.get());
     }
@@ -278,8 +279,12 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         if (Topics.isValidName(name)) {
             invalidate(name);
             names.invalidate();
-            topicCallbacks.forEach(callback -> callback.accept(name));
+            reportChange(name);
         }
+    }
+
+    private void reportChange(String name) {
+        topicCallbacks.forEach(callback -> callback.accept(name));
     }
 
     @Override

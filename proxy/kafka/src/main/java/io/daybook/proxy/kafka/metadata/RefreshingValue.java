@@ -38,6 +38,7 @@ final class RefreshingValue<T> {
     private record Stored<T>(T value, long readNanos, long generation) {}
 
     private final Supplier<CompletableFuture<T>> reader;
+    private final Runnable askAgain;
     private final Loop loop;
     private @Nullable Stored<T> stored;
     private @Nullable Read<T> inFlight;
@@ -46,6 +47,12 @@ final class RefreshingValue<T> {
     private boolean storeUnavailable;
 
     RefreshingValue(Supplier<CompletableFuture<T>> reader, Loop loop) {
+        this(reader, () -> {}, loop);
+    }
+
+    /** @param askAgain called after callers got an old value instead of the result of a read, once that read has ended */
+    RefreshingValue(Supplier<CompletableFuture<T>> reader, Runnable askAgain, Loop loop) {
+        this.askAgain = askAgain;
         this.reader = reader;
         this.loop = loop;
     }
@@ -115,6 +122,7 @@ final class RefreshingValue<T> {
             read.result().completeExceptionally(failure);
         } else if (last != null) {
             read.result().complete(last);
+            afterRead(askAgain);
         } else {
             read.result()
                     .completeExceptionally(new StreamException.Unavailable(

@@ -17,8 +17,9 @@ final class RefreshingValueTest {
 
     private final SimWorld world = new SimWorld(1);
     private final List<CompletableFuture<String>> reads = new ArrayList<>();
-    private final RefreshingValue<String> cached =
-            new RefreshingValue<>(this::startRead, world.node("proxy").loop("main"));
+    private int reminders;
+    private final RefreshingValue<String> cached = new RefreshingValue<>(
+            this::startRead, () -> reminders++, world.node("proxy").loop("main"));
 
     private CompletableFuture<String> startRead() {
         CompletableFuture<String> read = new CompletableFuture<>();
@@ -68,6 +69,21 @@ final class RefreshingValueTest {
         world.runFor(MAX_AGE);
 
         load("b");
+    }
+
+    @Test
+    void remindsTheCallersThatGotAnOldValue() {
+        load("old");
+        cached.invalidate();
+        CompletableFuture<String> slow = get();
+        world.runFor(RefreshingValue.READ_TIMEOUT);
+        assertThat(slow).isCompletedWithValue("old");
+        assertThat(reminders).isZero();
+
+        respond(1, "new");
+
+        assertThat(reminders).isOne();
+        assertThat(cached.peek()).isEqualTo("new");
     }
 
     @Test
