@@ -276,6 +276,15 @@ public final class MemoryBudget {
             grantWaiters();
         }
 
+        /** Adds the memory of {@code granted} to this reservation, and closes {@code granted}. */
+        public void absorb(Reservation granted) {
+            synchronized (MemoryBudget.this) {
+                hold(closed ? 0 : held + granted.held, granted.inSpare);
+                granted.hold(0);
+            }
+            granted.close();
+        }
+
         /**
          * Changes the size to {@code bytes}, waiting if necessary. A reservation gives up its current memory while it
          * waits, so that waiters cannot deadlock.

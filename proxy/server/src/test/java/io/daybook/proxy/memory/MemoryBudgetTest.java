@@ -65,6 +65,25 @@ class MemoryBudgetTest {
     }
 
     @Test
+    void keepsAbsorbedMemoryInTheSpareMemory() {
+        holding(100);
+        Reservation frame = budget.newReservation();
+        Reservation missing = budget.newReservation();
+        Reservation next = budget.newReservation();
+        missing.expedite(true);
+        next.expedite(true);
+        missing.tryResize(6);
+
+        frame.absorb(missing);
+
+        assertThat(frame.bytes()).isEqualTo(6);
+        assertThat(budget.used()).isEqualTo(106);
+        assertThat(next.tryResize(1)).isFalse();
+        frame.close();
+        assertThat(next.tryResize(1)).isTrue();
+    }
+
+    @Test
     void tellsLightClientsFromHeavyOnesUntilTheyPause() {
         RecentDemand demand = budget.demand();
         for (int i = 0; i < 128; i++) {

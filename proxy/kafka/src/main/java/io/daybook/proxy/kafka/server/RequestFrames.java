@@ -60,6 +60,7 @@ final class RequestFrames implements AutoCloseable {
     private int filled;
     private Reservation memory;
     private boolean fullyReserved;
+    private boolean light;
     private @Nullable Reservation awaited;
     private Loop.@Nullable Timer retry;
     private @Nullable Deadline retryDeadline;
@@ -110,7 +111,8 @@ final class RequestFrames implements AutoCloseable {
                 size = size << 8 | input.readUnsignedByte();
                 if (++sizeFieldBytes == Integer.BYTES) {
                     checkSize(sizeMax, bareToken);
-                    memory.expedite(budget.demand().add(this, size));
+                    light = budget.demand().add(this, size);
+                    memory.expedite(light);
                 }
             } else if (filled < body.length || grow(input.readableBytes(), alone)) {
                 copy(input);
@@ -202,6 +204,7 @@ final class RequestFrames implements AutoCloseable {
         // A reservation holds nothing while it waits, so a second one waits for the part that is missing.
         Reservation missing = budget.newReservation();
         awaited = missing;
+        missing.expedite(light);
         missing.reserve(charge(size) - memory.bytes(), ServiceLimits.REQUEST_TIMEOUT, loop)
                 .thenAccept(granted -> {
                     if (awaited != missing) {
@@ -211,8 +214,7 @@ final class RequestFrames implements AutoCloseable {
                         disconnect.accept(overloaded());
                         return;
                     }
-                    memory.resize(charge(size));
-                    missing.close();
+                    memory.absorb(missing);
                     awaited = null;
                     fullyReserved = true;
                     resume.run();
