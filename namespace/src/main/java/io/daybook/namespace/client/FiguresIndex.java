@@ -25,6 +25,8 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is read again
@@ -34,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the main loop.
  */
 final class FiguresIndex implements MetadataCache.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(FiguresIndex.class);
     private static final Duration UNUSED_TIMEOUT = Duration.ofHours(2);
     private static final int CONFIGS_MAX = 1_000;
 
@@ -57,6 +60,7 @@ final class FiguresIndex implements MetadataCache.Listener {
     private MetaStore.@Nullable Watch cursors;
     private long listedEpoch;
     private int open;
+    private boolean warned;
 
     /** One use of a name. An event for the name replaces the entry. */
     private static final class Entry {
@@ -102,6 +106,12 @@ final class FiguresIndex implements MetadataCache.Listener {
                 // Events have added the names that are newer than the listing. A read removes those that are gone.
                 names.forEach(name -> byName.computeIfAbsent(name, added -> new Entry()));
                 listedEpoch = epoch;
+            } else if (names.size() > ENTRIES_MAX && !warned) {
+                warned = true;
+                LOG.warn(
+                        "the namespace has {} streams, but this heap can cache the figures of {}; each scan for the metrics or the console reads all streams from ZooKeeper until you raise the heap",
+                        names.size(),
+                        ENTRIES_MAX);
             }
             return names;
         });

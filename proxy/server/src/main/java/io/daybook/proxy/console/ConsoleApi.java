@@ -50,6 +50,7 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
             Stream.concat(ListQuery.PARAMETERS.stream(), Stream.of("ids")).toList();
 
     private final ThreadLoop loop;
+    private final StreamTracker tracker;
     private final StreamPages pages;
     private final ClusterSampler sampler;
     private final PeriodicTask scanning;
@@ -57,7 +58,7 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
 
     private ConsoleApi(
             Namespace namespace, GroupSource groups, Supplier<CompletableFuture<BookieLoad>> bookies, ThreadLoop loop) {
-        StreamTracker tracker = new StreamTracker(namespace, groups, loop);
+        this.tracker = new StreamTracker(namespace, groups, loop);
         this.loop = loop;
         this.pages = new StreamPages(namespace, tracker, loop);
         this.sampler = new ClusterSampler(tracker, bookies, namespace.metrics(), loop);
@@ -114,8 +115,12 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
             Check.argument(known.contains(name), "unknown parameter '%s'; this path accepts %s", name, known);
             Check.argument(parameters.getAll(name).size() == 1, "the parameter '%s' is repeated; send it once", name);
         }
-        return HttpResponse.of(
-                Async.on(loop, handler).thenApply(AdminJson::response).exceptionally(ConsoleApi::problem));
+        return HttpResponse.of(Async.on(loop, () -> {
+                    tracker.onViewed();
+                    return handler.get();
+                })
+                .thenApply(AdminJson::response)
+                .exceptionally(ConsoleApi::problem));
     }
 
     private static HttpResponse problem(Throwable thrown) {

@@ -36,6 +36,7 @@ final class StreamTracker {
     private static final Duration SCAN_INTERVAL_MIN = Duration.ofSeconds(10);
     private static final int STREAMS_PER_SECOND = 25;
     private static final int UNVIEWED_STREAMS_MAX = 2_000;
+    private static final int LISTED_STREAMS_MAX = 20;
     private static final Duration VIEW_LIFETIME = Duration.ofHours(1);
     private static final int READS_IN_FLIGHT_MAX = 8;
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
@@ -45,6 +46,7 @@ final class StreamTracker {
 
     private final Namespace namespace;
     private final RecentGroups groups;
+    private final int unviewedStreamsMax;
     private final Loop loop;
     private final SortedMap<String, TrackedStream> streams = new TreeMap<>();
     private final Map<String, Promise<Void>> readsInFlight = new HashMap<>();
@@ -58,6 +60,11 @@ final class StreamTracker {
     private Deadline largeUntil;
 
     StreamTracker(Namespace namespace, GroupSource groups, Loop loop) {
+        this(namespace, groups, UNVIEWED_STREAMS_MAX, loop);
+    }
+
+    StreamTracker(Namespace namespace, GroupSource groups, int unviewedStreamsMax, Loop loop) {
+        this.unviewedStreamsMax = unviewedStreamsMax;
         this.namespace = namespace;
         this.groups = new RecentGroups(groups, loop);
         this.loop = loop;
@@ -80,11 +87,19 @@ final class StreamTracker {
         return streams.computeIfAbsent(name, added -> new TrackedStream(added, loop.clock()));
     }
 
+    /** Notes that the console is in use. */
+    void onViewed() {
+        viewedUntil = Deadline.after(loop.clock(), VIEW_LIFETIME);
+    }
+
     /** Adds new streams and forgets deleted ones. Concurrent callers share one listing. */
     Promise<Void> updateNames() {
-        viewedUntil = Deadline.after(loop.clock(), VIEW_LIFETIME);
         if (listing == null || listing.isDone()) {
-            listing = Async.withTimeout(loop, READ_TIMEOUT, "listing the streams", namespace.list(""))
+            // The cache can lag by a moment, but listing a large namespace takes hundreds of requests.
+            var names = streams.size() <= LISTED_STREAMS_MAX
+                    ? namespace.list("")
+                    : namespace.cache().names();
+            listing = Async.withTimeout(loop, READ_TIMEOUT, "listing the streams", names)
                     .thenAccept(this::trackAll);
         }
         return listing.copy();
@@ -97,16 +112,16 @@ final class StreamTracker {
 
     /** Completes with whether the streams are worth tracking. The first check does not make the cache index a large namespace. */
     private Promise<Boolean> isWanted() {
-        if (!viewedUntil.expired(loop.clock()) || (lastScanSucceeded && streams.size() <= UNVIEWED_STREAMS_MAX)) {
+        if (!viewedUntil.expired(loop.clock()) || (lastScanSucceeded && streams.size() <= unviewedStreamsMax)) {
             return loop.completed(true);
         }
         if (!largeUntil.expired(loop.clock())) {
             return loop.completed(false);
         }
         return Async.withTimeout(
-                        loop, READ_TIMEOUT, "listing the streams", namespace.list("", "", UNVIEWED_STREAMS_MAX + 1))
+                        loop, READ_TIMEOUT, "listing the streams", namespace.list("", "", unviewedStreamsMax + 1))
                 .thenApply(names -> {
-                    boolean small = names.size() <= UNVIEWED_STREAMS_MAX;
+                    boolean small = names.size() <= unviewedStreamsMax;
                     largeUntil = Deadline.after(loop.clock(), small ? Duration.ZERO : VIEW_LIFETIME);
                     return small;
                 });
@@ -115,18 +130,17 @@ final class StreamTracker {
     /** Reads every stream and adds a sample to its history. Fails if the streams cannot be listed. */
     Promise<Void> scan() {
         return isWanted()
-                .thenCompose(wanted -> {
-                    if (wanted) {
-                        return scanAll().thenApply(done -> true);
-                    }
-                    streams.clear();
-                    return loop.completed(false);
-                })
+                .thenCompose(wanted -> wanted ? scanAll() : loop.completed(false))
                 .whenComplete((scanned, failure) -> lastScanSucceeded = Boolean.TRUE.equals(scanned))
-                .thenRun(() -> {});
+                .thenAccept(scanned -> {
+                    if (!scanned) {
+                        streams.clear();
+                    }
+                });
     }
 
-    private Promise<Void> scanAll() {
+    /** Completes with false if the namespace has grown too large since the last scan. */
+    private Promise<Boolean> scanAll() {
         ListingTime started =
                 new ListingTime(loop.clock().millis(), loop.clock().nanos());
         return Async.withTimeout(
@@ -134,13 +148,21 @@ final class StreamTracker {
                         READ_TIMEOUT,
                         "listing the streams",
                         namespace.cache().names())
-                .thenAccept(this::trackAll)
-                .thenCompose(listed -> Async.forEach(
-                        loop,
-                        List.copyOf(streams.values()),
-                        READS_IN_FLIGHT_MAX,
-                        stream -> read(stream).thenRun(stream::sample)))
-                .thenRun(() -> lastScan = started);
+                .thenCompose(names -> {
+                    if (names.size() > unviewedStreamsMax && viewedUntil.expired(loop.clock())) {
+                        return loop.completed(false);
+                    }
+                    trackAll(names);
+                    return Async.forEach(
+                                    loop,
+                                    List.copyOf(streams.values()),
+                                    READS_IN_FLIGHT_MAX,
+                                    stream -> read(stream).thenRun(stream::sample))
+                            .thenApply(done -> {
+                                lastScan = started;
+                                return true;
+                            });
+                });
     }
 
     /** Returns whether a scan has completed, and no later one has failed. */

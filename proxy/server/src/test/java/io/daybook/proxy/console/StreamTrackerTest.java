@@ -111,6 +111,28 @@ class StreamTrackerTest {
     }
 
     @Test
+    void tracksALargeNamespaceOnlyWhileTheConsoleIsUsed() {
+        StreamTracker small = new StreamTracker(namespace, GroupSource.NONE, 1, loop);
+        Awaiting.real(namespace.create("a"));
+        onLoop(small::scan);
+        assertThat(small.streams()).hasSize(1);
+
+        Awaiting.real(namespace.create("b"));
+        onLoop(small::scan);
+        assertThat(small.streams()).isEmpty();
+
+        onLoop(() -> {
+            small.onViewed();
+            return small.scan();
+        });
+        assertThat(small.streams()).hasSize(2);
+
+        nanos += Duration.ofHours(2).toNanos();
+        onLoop(small::scan);
+        assertThat(small.streams()).isEmpty();
+    }
+
+    @Test
     void scansLessOftenWithManyStreams() {
         assertThat(StreamTracker.scanInterval(250)).hasSeconds(10);
         assertThat(StreamTracker.scanInterval(10_000)).hasSeconds(400);
