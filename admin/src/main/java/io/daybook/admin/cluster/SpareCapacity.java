@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Finds out how much more data bookies can store before the health check reports their disks as nearly full. */
 public final class SpareCapacity {
+    private static final Logger LOG = LoggerFactory.getLogger(SpareCapacity.class);
+
     private SpareCapacity() {}
 
     /** The fields of a bookie's {@code /api/v2/bookie} response that describe its disks. */
@@ -46,7 +50,10 @@ public final class SpareCapacity {
                             return loop.adopt(client.get(port, "/api/v2/bookie"))
                                     .thenAccept(json ->
                                             parse(bookie.id(), json).ifPresent(bytes -> spare.put(bookie.id(), bytes)))
-                                    .recover(Exception.class, unreachable -> null);
+                                    .recover(Exception.class, unreachable -> {
+                                        LOG.debug("cannot read the free space of {}", bookie.id(), unreachable);
+                                        return null;
+                                    });
                         }))
                 .thenApply(done -> spare);
     }
@@ -57,6 +64,7 @@ public final class SpareCapacity {
         try {
             status = AdminJson.parse(json, Status.class);
         } catch (IOException malformed) {
+            LOG.debug("cannot parse the status of {}", bookie, malformed);
             return OptionalLong.empty();
         }
         // If a remote bookie's admin port is on loopback, the request may have reached this machine's own bookie.

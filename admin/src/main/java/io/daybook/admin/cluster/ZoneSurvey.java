@@ -113,7 +113,7 @@ final class ZoneSurvey {
                                                 : loop.<Void>failed(failure))))
                 .thenRun(() -> last = sum[0])
                 .recover(Exception.class, failure -> {
-                    LOG.debug("cannot check the zones of the ledgers, will retry: {}", failure.getMessage());
+                    LOG.warn("cannot check the zones of the ledgers, will retry: {}", failure.getMessage());
                     return null;
                 });
     }

@@ -17,9 +17,21 @@ import java.util.TreeMap;
  * {@code from}, because a bookie frees the space of a ledger only when no fragment lists it any more (R68).
  */
 record CopyMove(BookieId from, BookieId to) {
+    /** The headers of an entry and of its record in an entry log, its digest, and its index entry. */
+    static final int ENTRY_OVERHEAD_BYTES = 80;
+
     /** Estimates the payload bytes that {@code bookie} stores of a closed ledger, from the average entry size. */
     static long bytesOn(BookieId bookie, LedgerMetadata metadata) {
-        double entryBytes = (double) metadata.length() / Math.max(1, metadata.lastEntry() + 1);
+        return bytesOn(bookie, metadata, 0);
+    }
+
+    /** Estimates the disk space of the same copies, which is much larger if the entries are small. */
+    static long diskBytesOn(BookieId bookie, LedgerMetadata metadata) {
+        return bytesOn(bookie, metadata, ENTRY_OVERHEAD_BYTES);
+    }
+
+    private static long bytesOn(BookieId bookie, LedgerMetadata metadata, int overheadBytes) {
+        double entryBytes = overheadBytes + (double) metadata.length() / Math.max(1, metadata.lastEntry() + 1);
         long bytes = 0;
         for (EntrySpan span : EntrySpan.sealed(metadata)) {
             int slot = span.fragment().bookies().indexOf(bookie);

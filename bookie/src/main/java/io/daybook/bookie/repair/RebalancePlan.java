@@ -187,7 +187,7 @@ final class RebalancePlan {
             Objects.requireNonNull(loads.get(move.from())).bytes -= bytes;
             Load target = Objects.requireNonNull(loads.get(move.to()));
             target.bytes += bytes;
-            target.capacityLeft -= bytes;
+            target.capacityLeft -= CopyMove.diskBytesOn(move.from(), metadata);
             bytesToMove += bytes;
             ledgersToMove += planned.isEmpty() ? 1 : 0;
             movedInPass = true;
@@ -204,8 +204,9 @@ final class RebalancePlan {
         }
         for (Load source : sources) {
             long bytes = CopyMove.bytesOn(source.bookie, metadata);
+            long diskBytes = CopyMove.diskBytesOn(source.bookie, metadata);
             Optional<CopyMove> move = loads.values().stream()
-                    .filter(target -> improvesBalance(source, target, bytes))
+                    .filter(target -> diskBytes <= target.capacityLeft && improvesBalance(source, target, bytes))
                     .sorted(Comparator.comparingDouble(Load::level))
                     .map(target -> new CopyMove(source.bookie, target.bookie))
                     .filter(candidate -> candidate.keepsPlacement(metadata, topology))
@@ -218,7 +219,7 @@ final class RebalancePlan {
     }
 
     private boolean improvesBalance(Load source, Load target, long bytes) {
-        if (bytes <= 0 || bytes > target.capacityLeft || source.level() - target.level() <= TOLERANCE * average) {
+        if (bytes <= 0 || source.level() - target.level() <= TOLERANCE * average) {
             return false;
         }
         return pass == Pass.TO_SHARE

@@ -77,7 +77,8 @@ final class RebalancePlanTest {
     @Test
     void givesATargetNoMoreThanItsCapacity() {
         bookies("", "", "");
-        capacities.put(id(2), 2 * SIZE + 1);
+        // The payload of five ledgers would fit.
+        capacities.put(id(2), 3 * (SIZE + 60 * CopyMove.ENTRY_OVERHEAD_BYTES) - 1);
         capacities.put(id(3), 0L);
         add(30, 1);
 

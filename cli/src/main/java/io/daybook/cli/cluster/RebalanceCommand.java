@@ -155,6 +155,10 @@ final class RebalanceCommand extends ConnectedCommand {
             lines.add("left in place: %d open ledgers, and %d that need repair or have a bookie that is down"
                     .formatted(result.open(), result.unhealthy()));
         }
+        if (result.open() > 0) {
+            lines.add(
+                    "open ledgers are not counted in the table; run the command again when their writers have closed them");
+        }
         if (!planIsBalanced) {
             lines.add(
                     "the bookies remain uneven: the other ledgers are too large, must stay in their zones or racks, or fit on no writable bookie");
