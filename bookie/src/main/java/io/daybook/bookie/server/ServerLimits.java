@@ -60,7 +60,8 @@ public record ServerLimits(
                 DataSize.bytes(Math.max(total.bytes(), connection)),
                 frameSizeMax,
                 10_000,
-                1_000,
+                // A proxy follows thousands of streams over one connection. It may use half of what all polls may use.
+                (int) Math.max(1_000, Math.min(Integer.MAX_VALUE, total.bytes() / 8 / POLL_BYTES)),
                 100_000);
     }
 }

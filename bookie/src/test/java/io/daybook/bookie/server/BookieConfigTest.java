@@ -132,5 +132,6 @@ final class BookieConfigTest {
                 BookieConfig.from(tree(Map.of("memory", "64GiB", "bookie.journal.queue-size-max", "32MiB")));
 
         assertThat(config.limits().totalBytes()).isEqualTo(DataSize.mebibytes(32));
+        assertThat(config.limits().pollsPerConnection()).isEqualTo(8_192);
     }
 }

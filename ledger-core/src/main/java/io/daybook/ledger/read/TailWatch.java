@@ -57,6 +57,9 @@ final class TailWatch {
     /** How long a bookie holds a long poll before it responds without progress. */
     private static final Duration LONG_POLL_TIMEOUT = Duration.ofSeconds(2);
 
+    /** The longest timeout for a ledger that is idle. A process may follow thousands of those. */
+    private static final Duration IDLE_POLL_TIMEOUT = Duration.ofSeconds(10);
+
     private static final Duration SECOND_POLL_DELAY = Duration.ofMillis(20);
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(2);
     private static final Duration MAX_BACKOFF = Duration.ofMillis(200);
@@ -105,6 +108,9 @@ final class TailWatch {
     private @Nullable LongPoll secondPoll;
 
     private Duration backoff = INITIAL_BACKOFF;
+
+    /** The LAC at which a poll has timed out. */
+    private long idleLac = Long.MIN_VALUE;
 
     /** The pending timer: a backoff, the delay before the second poll, or the timeout of the remaining poll. */
     private Loop.@Nullable Timer timer;
@@ -337,7 +343,8 @@ final class TailWatch {
                     null));
             return;
         }
-        Waiter waiter = new Waiter(entry, promise);
+        Waiter waiter =
+                new Waiter(entry, promise, loop.clock().nanos(), Math.min(timeout.toNanos(), Long.MAX_VALUE / 2));
         waiters.add(waiter);
         waiter.deadline = loop.schedule(Math.max(0, timeout.toNanos()), () -> {
             waiters.remove(waiter);
@@ -388,13 +395,13 @@ final class TailWatch {
         nextReplica = (replica + 1) % replication.writeQuorum();
         BookieId bookie = bookie(fragment, knownLac + 1, replica);
         LongPoll poll = new LongPoll(bookie);
+        Duration timeout = pollTimeout();
         if (pollsInFlight == 0) {
             firstPoll = poll;
         } else {
             secondPoll = poll;
         }
-        Request request =
-                Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, LONG_POLL_TIMEOUT.toMillis());
+        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, timeout.toMillis());
         int pollRound = round;
         long sentNanos = loop.clock().nanos();
         pollsInFlight++;
@@ -405,7 +412,7 @@ final class TailWatch {
                                 bookie,
                                 request,
                                 Response.Read.class,
-                                LONG_POLL_TIMEOUT.plus(clientLoop.config().readTimeout())),
+                                timeout.plus(clientLoop.config().readTimeout())),
                 loop,
                 (response, failure) -> {
                     poll.finished = true;
@@ -413,7 +420,7 @@ final class TailWatch {
                         // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
                         clientLoop.slowBookies().add(bookie, String.valueOf(failure));
                     }
-                    onResponse(pollRound, sentNanos, knownLac, response);
+                    onResponse(pollRound, sentNanos, timeout, knownLac, response);
                 });
         if (pollsInFlight == 1 && replication.writeQuorum() > 1) {
             timer = loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
@@ -423,6 +430,24 @@ final class TailWatch {
                 }
             });
         }
+    }
+
+    /**
+     * Polls an idle ledger less often if one of any two bookies is in every ack quorum. The poll does not outlast its callers by much, because
+     * the next ones would send further polls.
+     */
+    private Duration pollTimeout() {
+        if (idleLac != lastAddConfirmed || replication.writeQuorum() - replication.ackQuorum() > 1) {
+            return LONG_POLL_TIMEOUT;
+        }
+        long now = loop.clock().nanos();
+        long wantedNanos = waiters.stream()
+                .mapToLong(waiter -> waiter.timeoutNanos - (now - waiter.startNanos))
+                .max()
+                .orElse(0);
+        return Duration.ofNanos(Math.max(
+                LONG_POLL_TIMEOUT.toNanos(),
+                Math.min(IDLE_POLL_TIMEOUT.toNanos(), wantedNanos + SECOND_POLL_DELAY.toNanos())));
     }
 
     /**
@@ -449,7 +474,8 @@ final class TailWatch {
         return fragment.bookies().get(replication.slot(entry, replica));
     }
 
-    private void onResponse(int pollRound, long sentNanos, long knownLac, Response.@Nullable Read response) {
+    private void onResponse(
+            int pollRound, long sentNanos, Duration timeout, long knownLac, Response.@Nullable Read response) {
         boolean current = pollRound == round && stopReason == null;
         LedgerEntry entry = null;
         if (response != null) {
@@ -485,12 +511,12 @@ final class TailWatch {
                 && response.status() == Status.OK
                 && loop.clock().nanos() - sentNanos >= LONG_POLL_TIMEOUT.toNanos() / 2) {
             backoff = INITIAL_BACKOFF;
+            idleLac = knownLac;
             if (pollsInFlight == 0) {
                 sendPoll();
             } else {
-                awaitRemainingPoll(Math.max(
-                        0,
-                        sentNanos + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
+                awaitRemainingPoll(
+                        Math.max(0, sentNanos + timeout.toNanos() - loop.clock().nanos()));
             }
         } else {
             onNoProgress(response == null);
@@ -622,9 +648,13 @@ final class TailWatch {
     private static final class Waiter {
         final long entry;
         final Promise<Poll> promise;
+        final long startNanos;
+        final long timeoutNanos;
         Loop.@Nullable Timer deadline;
 
-        Waiter(long entry, Promise<Poll> promise) {
+        Waiter(long entry, Promise<Poll> promise, long startNanos, long timeoutNanos) {
+            this.startNanos = startNanos;
+            this.timeoutNanos = timeoutNanos;
             this.entry = entry;
             this.promise = promise;
         }

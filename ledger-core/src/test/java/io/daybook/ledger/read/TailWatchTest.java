@@ -95,6 +95,30 @@ final class TailWatchTest {
     }
 
     @Test
+    void pollsAnIdleLedgerRarelyAndStillDeliversAtOnce() {
+        LedgerWriter writer = cluster.world.await(
+                cluster.client("w").create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
+        follow(cluster.world.await(cluster.client("r").open(writer.ledger(), OpenOptions.DEFAULT)), false);
+        append(writer, 1);
+        cluster.world.runFor(Duration.ofSeconds(5));
+        int before = polls();
+
+        cluster.world.runFor(Duration.ofSeconds(100));
+
+        // Two bookies are polled every ten seconds, and again when the caller's minute ends.
+        assertThat(polls() - before).isBetween(20, 26);
+        append(writer, 1);
+        cluster.world.runFor(Duration.ofMillis(20));
+        assertThat(delivered).hasSize(2);
+    }
+
+    private int polls() {
+        return cluster.bookies.fakes.values().stream()
+                .mapToInt(fake -> fake.polls)
+                .sum();
+    }
+
+    @Test
     void seesCloseWithReusedVersionAfterMetadataRestore() {
         SimWorld world = cluster.world;
         LedgerWriter writer = world.await(cluster.client("w").create(LedgerOptions.DEFAULT));

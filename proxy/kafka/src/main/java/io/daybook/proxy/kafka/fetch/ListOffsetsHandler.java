@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.base.exec.Async;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
@@ -31,6 +33,9 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 final class ListOffsetsHandler implements ApiHandler {
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    /** Thousands of simultaneous lookups would be so slow that each is repeated in the metadata store. */
+    private static final int PARALLELISM = 64;
+
     private static final Found NOTHING =
             new Found(ListOffsetsResponse.UNKNOWN_OFFSET, ListOffsetsResponse.UNKNOWN_TIMESTAMP);
 
@@ -54,7 +59,7 @@ final class ListOffsetsHandler implements ApiHandler {
     public CompletableFuture<ListOffsetsResponse> handle(KafkaRequest request) {
         ListOffsetsRequest message = request.message(ListOffsetsRequest.class);
         ListOffsetsResponseData response = new ListOffsetsResponseData();
-        List<CompletableFuture<?>> lookups = new ArrayList<>();
+        List<Supplier<CompletableFuture<?>>> lookups = new ArrayList<>();
         for (ListOffsetsTopic wanted : message.topics()) {
             CompletableFuture<Topic> topic = streams.topic(request.caller(), Action.DESCRIBE, wanted.name());
             ListOffsetsTopicResponse results = new ListOffsetsTopicResponse().setName(wanted.name());
@@ -70,14 +75,14 @@ final class ListOffsetsHandler implements ApiHandler {
                     result.setErrorCode(Errors.INVALID_REQUEST.code());
                     continue;
                 }
-                lookups.add(topic.thenCompose(
+                lookups.add(() -> topic.thenCompose(
                                 known -> find(streams.stream(known, partition.partition()), query.timestamp()))
                         .thenApply(found -> result.setOffset(found.offset()).setTimestamp(found.timestamp()))
                         .exceptionally(failure -> result.setErrorCode(
                                 streams.report(partition, failure).code())));
             }
         }
-        return CompletableFuture.allOf(lookups.toArray(CompletableFuture[]::new))
+        return Async.forEach(components.loop(), lookups, PARALLELISM, Supplier::get)
                 .thenApply(done -> new ListOffsetsResponse(response));
     }
 
