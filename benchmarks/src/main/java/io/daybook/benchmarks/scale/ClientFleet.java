@@ -124,11 +124,18 @@ final class ClientFleet implements AutoCloseable {
     void run(String task, List<PacedClient> clients, Duration duration) {
         progress.begin(task, "s", duration.toSeconds());
         long start = clock.nanos();
-        progress.await(
-                all(
-                        clients.size(),
-                        i -> clients.get(i).run(clock, this::schedule, (double) i / clients.size(), duration)),
-                () -> secondsSince(start, duration));
+        progress.await(start(clients, duration), () -> secondsSince(start, duration));
+    }
+
+    /** Starts what {@link #run} does, without waiting and without showing progress. */
+    CompletableFuture<?> start(List<PacedClient> clients, Duration duration) {
+        return all(
+                clients.size(), i -> clients.get(i).run(clock, this::schedule, (double) i / clients.size(), duration));
+    }
+
+    /** Returns a fleet for the same proxies that has a loop of its own. */
+    ClientFleet separate() {
+        return new ClientFleet(proxies, clock, progress);
     }
 
     /** Sends nothing for {@code duration}. */

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
@@ -22,7 +21,8 @@ final class ClientParts {
     private static final double READ_RATIO_MAX = 1;
     private static final double QUIET_RATIO_MAX = 5;
 
-    private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration QUIET_INTERVAL = Duration.ofMillis(50);
     private static final int GREEDY_CLIENTS = 128;
     private static final int GREEDY_RECORD_BYTES = 8 << 10;
@@ -35,6 +35,7 @@ final class ClientParts {
     private final ScaleCluster cluster;
     private final ScaleReport report;
     private final Clock clock;
+    private final Histogram greedyRequests = Latencies.histogram();
 
     ClientParts(ScalePlan plan, ScaleCluster cluster, ScaleReport report, Clock clock) {
         this.plan = plan;
@@ -131,53 +132,69 @@ final class ClientParts {
         fleet.forEach(
                 "writing a history", List.of(history), (stream, client) -> append(stream, client, HISTORY_RECORDS - 1));
 
-        Histogram discarded = Latencies.histogram();
         List<PacedClient> writers = new ArrayList<>();
         List<PacedClient> readers = new ArrayList<>();
         for (int i = 0; i < GREEDY_CLIENTS; i++) {
             VerifiedStream stream = written.get(i);
             ClientConnection client = fleet.client(i);
             AtomicLong position = new AtomicLong((long) i * HISTORY_RECORDS / GREEDY_CLIENTS);
-            writers.add(new PacedClient(Duration.ZERO, discarded, () -> stream.append(client)));
+            writers.add(new PacedClient(Duration.ZERO, greedyRequests, () -> stream.append(client)));
             readers.add(new PacedClient(
                     Duration.ZERO,
-                    discarded,
+                    greedyRequests,
                     () -> history.readPage(client, position.get())
                             .thenAccept(next -> position.set(next % HISTORY_RECORDS))));
         }
 
-        ClientConnection client = fleet.client(0);
-        Supplier<CompletableFuture<?>> operation =
-                () -> quiet.append(client).thenCompose(appended -> quiet.readLast(client));
-        fleet.run("warming up", List.of(new PacedClient(Duration.ZERO, discarded, operation)), plan.warmup());
-        Histogram alone = runQuiet(fleet, "alone", operation, List.of());
-        compareQuiet("writers", runQuiet(fleet, "beside writers", operation, writers), alone);
-        compareQuiet("readers", runQuiet(fleet, "beside readers", operation, readers), alone);
-        report.addLimited(
-                ScalePart.FAIRNESS,
-                "refusals of the quiet client",
-                (double) client.refusals(),
-                0,
-                "%d refusals of the greedy clients".formatted(fleet.refusals() - client.refusals()));
+        // On the loop of the greedy clients, the quiet one would measure the queue of the load generator.
+        try (ClientFleet own = fleet.separate()) {
+            ClientConnection client = own.client(0);
+            Supplier<CompletableFuture<?>> operation =
+                    () -> quiet.append(client).thenCompose(appended -> quiet.readLast(client));
+            fleet.run("warming up the writers", writers, plan.warmup().dividedBy(3));
+            fleet.run("warming up the readers", readers, plan.warmup().dividedBy(3));
+            own.run(
+                    "warming up",
+                    List.of(new PacedClient(Duration.ZERO, Latencies.histogram(), operation)),
+                    plan.warmup());
+            Histogram alone = runQuiet(own, "alone", operation);
+            compareQuiet("writers", fleet, writers, () -> runQuiet(own, "beside writers", operation), alone);
+            compareQuiet("readers", fleet, readers, () -> runQuiet(own, "beside readers", operation), alone);
+            report.addLimited(
+                    ScalePart.FAIRNESS,
+                    "refusals of the quiet client",
+                    (double) client.refusals(),
+                    0,
+                    "%d refusals of the greedy clients".formatted(fleet.refusals()));
+        }
         fleet.forEach("reading back", all, VerifiedStream::readBack);
     }
 
-    private Histogram runQuiet(
-            ClientFleet fleet, String condition, Supplier<CompletableFuture<?>> operation, List<PacedClient> greedy) {
+    private Histogram runQuiet(ClientFleet fleet, String condition, Supplier<CompletableFuture<?>> operation) {
         Histogram latencies = Latencies.histogram();
-        List<PacedClient> clients = new ArrayList<>(greedy);
-        clients.add(new PacedClient(QUIET_INTERVAL, latencies, operation));
-        fleet.run("a quiet client " + condition, clients, plan.duration());
+        fleet.run(
+                "a quiet client " + condition,
+                List.of(new PacedClient(QUIET_INTERVAL, latencies, operation)),
+                plan.duration());
         return latencies;
     }
 
-    private void compareQuiet(String greedy, Histogram beside, Histogram alone) {
+    private void compareQuiet(
+            String greedy, ClientFleet fleet, List<PacedClient> clients, Supplier<Histogram> quiet, Histogram alone) {
+        long before = greedyRequests.getTotalCount();
+        CompletableFuture<?> load = fleet.start(clients, plan.duration());
+        Histogram beside = quiet.get();
+        load.join();
+        long perSecond = (greedyRequests.getTotalCount() - before)
+                * 1000
+                / plan.duration().toMillis();
         report.addLimited(
                 ScalePart.FAIRNESS,
                 "quiet p99, beside %d %s / alone".formatted(GREEDY_CLIENTS, greedy),
                 ScaleReport.ratio(beside, alone, 99),
                 QUIET_RATIO_MAX,
-                "%s / %s".formatted(ScaleReport.describe(beside, 99), ScaleReport.describe(alone, 99)));
+                "%s / %s, %d greedy requests per second"
+                        .formatted(ScaleReport.describe(beside, 99), ScaleReport.describe(alone, 99), perSecond));
     }
 
     void clients(ClientFleet fleet) throws IOException {
@@ -192,8 +209,12 @@ final class ClientParts {
                 IntStream.range(0, pairs).mapToObj(fleet::client).toList();
 
         ClusterFootprint before = cluster.footprint();
-        int connected =
-                countCaughtUp(fleet, "connecting", pairs, i -> followers.get(i).start(following.get(i)));
+        int connected = countCaughtUp(
+                fleet,
+                "connecting",
+                pairs,
+                CONNECT_TIMEOUT,
+                i -> followers.get(i).start(following.get(i)));
         report.addCost("follower", connected, before, cluster.footprint());
         fleet.forEachNumber(
                 "connecting", "appenders", pairs, i -> streams.get(i).append(appending.get(i)));
@@ -204,8 +225,9 @@ final class ClientParts {
         fleet.run("appending and following", appenders, plan.duration());
         long onSchedule =
                 appenders.stream().filter(client -> client.missed() == 0).count();
-        int caughtUp =
-                countCaughtUp(fleet, "catching up", pairs, i -> followers.get(i).catchUp());
+        fleet.pause("waiting for the followers", CATCH_UP_TIMEOUT);
+        int caughtUp = countCaughtUp(
+                fleet, "checking", pairs, Duration.ZERO, i -> followers.get(i).catchUp());
         String dropped = followers.stream()
                 .map(EventFollower::dropReason)
                 .filter(Objects::nonNull)
@@ -240,12 +262,16 @@ final class ClientParts {
 
     /** Counts the followers that catch up. It stops waiting when none has done so for the timeout. */
     private int countCaughtUp(
-            ClientFleet fleet, String task, int followers, IntFunction<CompletableFuture<Boolean>> catchUp) {
+            ClientFleet fleet,
+            String task,
+            int followers,
+            Duration timeout,
+            IntFunction<CompletableFuture<Boolean>> catchUp) {
         AtomicInteger count = new AtomicInteger();
         AtomicLong lastProgressNanos = new AtomicLong(clock.nanos());
         fleet.forEachNumber(task, "followers", followers, i -> {
             CompletableFuture<Boolean> caughtUp = catchUp.apply(i);
-            long leftNanos = lastProgressNanos.get() + CATCH_UP_TIMEOUT_NANOS - clock.nanos();
+            long leftNanos = lastProgressNanos.get() + timeout.toNanos() - clock.nanos();
             fleet.schedule(Math.max(0, leftNanos), () -> caughtUp.complete(false));
             return caughtUp.thenAccept(success -> {
                 if (success) {

@@ -19,6 +19,8 @@ final class StreamCountParts {
     private static final double SHARE_PERCENT_MAX = 60;
 
     private static final Duration APPEND_INTERVAL = Duration.ofMillis(500);
+    private static final Duration RELEASE_WAIT_MAX = Duration.ofMinutes(15);
+    private static final Duration RELEASE_CHECK_INTERVAL = Duration.ofSeconds(15);
     private static final int CREATES_PER_SECOND = 10;
     private static final int ACTIVE_STREAMS_MAX = 1000;
     private static final Duration ACTIVE_APPENDS_INTERVAL = Duration.ofMillis(10);
@@ -115,8 +117,8 @@ final class StreamCountParts {
     }
 
     void idle(ClientFleet fleet) throws IOException {
+        String release = awaitRelease(fleet);
         fleet.pause("waiting before the idle period", plan.warmup());
-        List<Long> ownedBefore = cluster.ownedStreams();
         long requestsBefore = cluster.zooKeeperRequests();
         Duration cpuBefore = cluster.cpuTime();
         long start = clock.nanos();
@@ -129,13 +131,36 @@ final class StreamCountParts {
                 "ZooKeeper requests per second",
                 requests / seconds,
                 IDLE_REQUESTS_PER_SECOND_MAX,
-                "the proxies owned %s streams before and %s after".formatted(ownedBefore, cluster.ownedStreams()));
+                release);
         report.addLimited(
                 ScalePart.IDLE,
                 "CPU of all servers, in cores",
                 cpu.toNanos() / 1e9 / seconds,
                 IDLE_CORES_MAX,
                 "%d ms in %d s".formatted(cpu.toMillis(), Math.round(seconds)));
+    }
+
+    /** Waits until the proxies have released their streams, and describes the load until then. A short run does not wait. */
+    private String awaitRelease(ClientFleet fleet) throws IOException {
+        long owned = ownedStreams();
+        if (streams.size() < STREAMS_TARGET) {
+            return "the proxies still own %d streams".formatted(owned);
+        }
+        long requestsBefore = cluster.zooKeeperRequests();
+        long start = clock.nanos();
+        for (long left = owned; left > 0 && secondsSince(start) < RELEASE_WAIT_MAX.toSeconds(); left = ownedStreams()) {
+            fleet.pause("waiting for the release of %d streams".formatted(left), RELEASE_CHECK_INTERVAL);
+        }
+        double seconds = secondsSince(start);
+        return "before that, %d per second for %d s while %d streams were released"
+                .formatted(
+                        Math.round((cluster.zooKeeperRequests() - requestsBefore) / seconds),
+                        Math.round(seconds),
+                        owned - ownedStreams());
+    }
+
+    private long ownedStreams() throws IOException {
+        return cluster.ownedStreams().stream().mapToLong(count -> count).sum();
     }
 
     void balance(ClientFleet fleet) throws IOException {
