@@ -40,15 +40,26 @@ final class PageReader {
     private static final int NEAR_TAIL_RECORDS = 100;
     private static final long HISTORY_READ_BYTES = 128 << 10;
 
+    /** The size of a page while other clients wait for their turn. It is what a reader prefetches. */
+    private static final int CONTENDED_PAGE_BYTES = 1 << 20;
+
     private final LogStream stream;
     private final PageQuery query;
     private final ResponseMemory memory;
     private final ProxyComponents serving;
     private final Reservation readerMemory;
+    private final ReplayTurns turns;
     private final Loop loop;
     private final Cleanup cleanup;
 
-    PageReader(LogStream stream, PageQuery query, ResponseMemory memory, ProxyComponents serving, Cleanup cleanup) {
+    PageReader(
+            LogStream stream,
+            PageQuery query,
+            ResponseMemory memory,
+            ProxyComponents serving,
+            ReplayTurns turns,
+            Cleanup cleanup) {
+        this.turns = turns;
         this.stream = stream;
         this.query = query;
         this.memory = memory;
@@ -141,16 +152,28 @@ final class PageReader {
         boolean light = demand.add(client, estimate);
         readerMemory.expedite(light);
         memory.reservation().expedite(light);
+        return (light || nearTail
+                        ? readPage(view, ServiceLimits.PAGE_BYTES_MAX)
+                        : turns.run(
+                                () -> readPage(
+                                        view,
+                                        turns.isContended() ? CONTENDED_PAGE_BYTES : ServiceLimits.PAGE_BYTES_MAX),
+                                cleanup,
+                                loop))
+                .whenComplete((page, failure) ->
+                        demand.add(client, Math.max(0, memory.reservation().bytes() - estimate)));
+    }
+
+    private CompletableFuture<Page> readPage(View view, int bytesMax) {
         return reserve(readerMemory, ProxyMemory.READER_BYTES)
                 .thenCompose(reserved -> view.openReader(query.from(), query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
-                    return new PageBuilder(reader, view.tail()).read().whenComplete((page, failure) -> reader.close());
+                    return new PageBuilder(reader, view.tail())
+                            .read(bytesMax)
+                            .whenComplete((page, failure) -> reader.close());
                 })
-                .whenComplete((page, failure) -> {
-                    readerMemory.release();
-                    demand.add(client, Math.max(0, memory.reservation().bytes() - estimate));
-                });
+                .whenComplete((page, failure) -> readerMemory.release());
     }
 
     private boolean startsNearTail(View view) {
@@ -201,8 +224,8 @@ final class PageReader {
          * Reads the page. If it encounters lost or corrupt records, the page ends before them, and the request for the
          * next page fails.
          */
-        CompletableFuture<Page> read() {
-            return readMore(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX)
+        CompletableFuture<Page> read(int bytesMax) {
+            return readMore(ServiceLimits.records(query.limit()), bytesMax)
                     .exceptionallyCompose(failure -> isDamage(Futures.cause(failure)) && !isEmpty()
                             ? CompletableFuture.completedFuture(page(false))
                             : CompletableFuture.failedFuture(failure));

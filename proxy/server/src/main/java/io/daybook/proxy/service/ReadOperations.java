@@ -23,11 +23,14 @@ public final class ReadOperations {
     private final MetadataCache metadata;
     private final ProxyComponents serving;
     private final Dispatcher dispatcher;
+    private final ReplayTurns turns;
 
     ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
+        this.turns =
+                new ReplayTurns(serving.loops().all().size(), serving.loop().clock());
     }
 
     /**
@@ -40,7 +43,8 @@ public final class ReadOperations {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
             return view(stream)
-                    .thenCompose(view -> new PageReader(view.stream(), query, memory, serving, cleanup).read(view));
+                    .thenCompose(
+                            view -> new PageReader(view.stream(), query, memory, serving, turns, cleanup).read(view));
         });
     }
 
