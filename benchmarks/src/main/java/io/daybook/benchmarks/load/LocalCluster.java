@@ -182,7 +182,7 @@ public final class LocalCluster implements Servers {
      * @throws IOException if the proxy does not start
      */
     public RunningProxy addProxy(String name, List<String> jvmOptions) throws IOException {
-        return addProxy(name, jvmOptions, 0, 0);
+        return addProxy(name, jvmOptions, List.of(), 0, 0);
     }
 
     /**
@@ -191,17 +191,30 @@ public final class LocalCluster implements Servers {
      * @throws IOException if the proxy does not start
      */
     public RunningProxy restartProxy(RunningProxy proxy, List<String> jvmOptions) throws IOException {
+        return restartProxy(proxy, jvmOptions, List.of());
+    }
+
+    /**
+     * Restarts a proxy with other settings, each of the form {@code key=value}.
+     *
+     * @throws IOException if the proxy does not start
+     */
+    public RunningProxy restartProxy(RunningProxy proxy, List<String> jvmOptions, List<String> settings)
+            throws IOException {
         proxyProcess.stop(proxy.process());
         return addProxy(
                 proxy.process().name(),
                 jvmOptions,
+                settings,
                 proxy.http().port(),
                 proxy.kafka().port());
     }
 
-    private RunningProxy addProxy(String name, List<String> jvmOptions, int port, int kafkaPort) throws IOException {
+    private RunningProxy addProxy(String name, List<String> jvmOptions, List<String> settings, int port, int kafkaPort)
+            throws IOException {
         List<Object> args = new ArrayList<>(List.of("proxy", "start", "--metadata", uri, "--port", port));
         args.addAll(List.of("--set", "proxy.kafka.port=" + kafkaPort, "-o", "json"));
+        settings.forEach(setting -> args.addAll(List.of("--set", setting)));
         Child process = spawn(proxyProcess, name, jvmOptions, args.toArray());
         String ready = awaitReady(process);
         return new RunningProxy(

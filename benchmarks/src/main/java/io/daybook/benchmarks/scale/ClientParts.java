@@ -19,15 +19,9 @@ import org.HdrHistogram.Histogram;
 final class ClientParts {
     private static final int CLIENTS_TARGET = 10_000;
     private static final double READ_RATIO_MAX = 1;
-    private static final double QUIET_RATIO_MAX = 5;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(2);
-    private static final Duration QUIET_INTERVAL = Duration.ofMillis(50);
-    private static final int GREEDY_CLIENTS = 128;
-    private static final int GREEDY_RECORD_BYTES = 8 << 10;
-    // The history has 32 MiB, which is more than a proxy keeps of a stream's newest records.
-    private static final int HISTORY_RECORDS = 512;
     private static final int SEGMENTED_STREAMS = 20;
     private static final String SMALL_SEGMENTS = "{\"segmentSize\":\"64KiB\",\"codec\":\"NONE\"}";
 
@@ -35,7 +29,6 @@ final class ClientParts {
     private final ScaleCluster cluster;
     private final ScaleReport report;
     private final Clock clock;
-    private final Histogram greedyRequests = Latencies.histogram();
 
     ClientParts(ScalePlan plan, ScaleCluster cluster, ScaleReport report, Clock clock) {
         this.plan = plan;
@@ -52,11 +45,11 @@ final class ClientParts {
                 "creating",
                 streams,
                 (stream, client) ->
-                        stream.create(client, SMALL_SEGMENTS).thenCompose(created -> append(stream, client, 2)));
+                        stream.create(client, SMALL_SEGMENTS).thenCompose(created -> stream.append(client, 2)));
         long segmentsBefore = countSegments(fleet, streams);
         ClusterFootprint before = cluster.footprint();
         int appends = (plan.segments() + count - 1) / count;
-        fleet.forEach("filling segments", streams, (stream, client) -> append(stream, client, appends));
+        fleet.forEach("filling segments", streams, (stream, client) -> stream.append(client, appends));
         long added = countSegments(fleet, streams) - segmentsBefore;
         if (added <= 0) {
             throw new IOException("the appends started no segment; use a larger --segments");
@@ -72,14 +65,6 @@ final class ClientParts {
                 streams,
                 (stream, client) -> stream.segments(client).thenAccept(sum::addAndGet));
         return sum.get();
-    }
-
-    private static CompletableFuture<?> append(VerifiedStream stream, ClientConnection client, int records) {
-        CompletableFuture<?> last = stream.append(client);
-        for (int i = 1; i < records; i++) {
-            last = last.thenCompose(appended -> stream.append(client));
-        }
-        return last;
     }
 
     /** Measures through each proxy separately, because the median of a mix of direct and forwarded requests is unstable. */
@@ -120,81 +105,6 @@ final class ClientParts {
         long start = clock.nanos();
         return request.get()
                 .whenComplete((result, failure) -> latencies.recordValue(Latencies.clamp(clock.nanos() - start)));
-    }
-
-    void fairness(ClientFleet fleet) {
-        VerifiedStream quiet = new VerifiedStream("quiet", VerifiedStream.SMALL_RECORD_BYTES);
-        VerifiedStream history = new VerifiedStream("history", VerifiedStream.LARGE_RECORD_BYTES);
-        List<VerifiedStream> written = VerifiedStream.numbered("greedy", GREEDY_CLIENTS, GREEDY_RECORD_BYTES);
-        List<VerifiedStream> all = new ArrayList<>(written);
-        all.addAll(List.of(quiet, history));
-        fleet.forEach("creating", all, VerifiedStream::createAndAppend);
-        fleet.forEach(
-                "writing a history", List.of(history), (stream, client) -> append(stream, client, HISTORY_RECORDS - 1));
-
-        List<PacedClient> writers = new ArrayList<>();
-        List<PacedClient> readers = new ArrayList<>();
-        for (int i = 0; i < GREEDY_CLIENTS; i++) {
-            VerifiedStream stream = written.get(i);
-            ClientConnection client = fleet.client(i);
-            AtomicLong position = new AtomicLong((long) i * HISTORY_RECORDS / GREEDY_CLIENTS);
-            writers.add(new PacedClient(Duration.ZERO, greedyRequests, () -> stream.append(client)));
-            readers.add(new PacedClient(
-                    Duration.ZERO,
-                    greedyRequests,
-                    () -> history.readPage(client, position.get())
-                            .thenAccept(next -> position.set(next % HISTORY_RECORDS))));
-        }
-
-        // On the loop of the greedy clients, the quiet one would measure the queue of the load generator.
-        try (ClientFleet own = fleet.separate()) {
-            ClientConnection client = own.client(0);
-            Supplier<CompletableFuture<?>> operation =
-                    () -> quiet.append(client).thenCompose(appended -> quiet.readLast(client));
-            fleet.run("warming up the writers", writers, plan.warmup().dividedBy(3));
-            fleet.run("warming up the readers", readers, plan.warmup().dividedBy(3));
-            own.run(
-                    "warming up",
-                    List.of(new PacedClient(Duration.ZERO, Latencies.histogram(), operation)),
-                    plan.warmup());
-            Histogram alone = runQuiet(own, "alone", operation);
-            compareQuiet("writers", fleet, writers, () -> runQuiet(own, "beside writers", operation), alone);
-            compareQuiet("readers", fleet, readers, () -> runQuiet(own, "beside readers", operation), alone);
-            report.addLimited(
-                    ScalePart.FAIRNESS,
-                    "refusals of the quiet client",
-                    (double) client.refusals(),
-                    0,
-                    "%d refusals of the greedy clients".formatted(fleet.refusals()));
-        }
-        fleet.forEach("reading back", all, VerifiedStream::readBack);
-    }
-
-    private Histogram runQuiet(ClientFleet fleet, String condition, Supplier<CompletableFuture<?>> operation) {
-        Histogram latencies = Latencies.histogram();
-        fleet.run(
-                "a quiet client " + condition,
-                List.of(new PacedClient(QUIET_INTERVAL, latencies, operation)),
-                plan.duration());
-        return latencies;
-    }
-
-    private void compareQuiet(
-            String greedy, ClientFleet fleet, List<PacedClient> clients, Supplier<Histogram> quiet, Histogram alone) {
-        long before = greedyRequests.getTotalCount();
-        CompletableFuture<?> load = fleet.start(clients, plan.duration());
-        Histogram beside = quiet.get();
-        load.join();
-        long perSecond = (greedyRequests.getTotalCount() - before)
-                * 1000
-                / plan.duration().toMillis();
-        report.addLimited(
-                ScalePart.FAIRNESS,
-                "quiet p99, beside %d %s / alone".formatted(GREEDY_CLIENTS, greedy),
-                ScaleReport.ratio(beside, alone, 99),
-                QUIET_RATIO_MAX,
-                "%s / %s, %d greedy requests per second"
-                        .formatted(ScaleReport.describe(beside, 99), ScaleReport.describe(alone, 99), perSecond));
     }
 
     void clients(ClientFleet fleet) throws IOException {

@@ -66,13 +66,10 @@ public final class ScaleBenchmark {
      */
     public ScaleReport run() throws IOException {
         onCluster(this::runStreamCountParts, ScalePart.STREAMS, ScalePart.LATENCY, ScalePart.IDLE, ScalePart.BALANCE);
+        onCluster(this::runClientParts, ScalePart.SEGMENTS, ScalePart.READ, ScalePart.CLIENTS, ScalePart.KAFKA);
         onCluster(
-                this::runClientParts,
-                ScalePart.SEGMENTS,
-                ScalePart.READ,
-                ScalePart.FAIRNESS,
-                ScalePart.CLIENTS,
-                ScalePart.KAFKA);
+                cluster -> attempt(ScalePart.FAIRNESS, cluster, new FairnessPart(plan, cluster, report)::run),
+                ScalePart.FAIRNESS);
         return report;
     }
 
@@ -116,7 +113,7 @@ public final class ScaleBenchmark {
         ClientParts parts = new ClientParts(plan, cluster, report, clock);
         attemptIfSelected(ScalePart.SEGMENTS, cluster, parts::segments);
         attemptIfSelected(ScalePart.READ, cluster, parts::read);
-        attemptIfSelected(ScalePart.FAIRNESS, cluster, parts::fairness);
+
         attemptIfSelected(ScalePart.CLIENTS, cluster, parts::clients);
         attemptIfSelected(ScalePart.KAFKA, cluster, fleet -> kafka(cluster));
     }

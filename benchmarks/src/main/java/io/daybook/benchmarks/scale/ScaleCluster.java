@@ -65,9 +65,9 @@ final class ScaleCluster implements AutoCloseable {
     }
 
     /** Restarts one proxy after the other, each as soon as the previous one is ready. */
-    void restartProxies() throws IOException {
+    void restartProxies(String... settings) throws IOException {
         for (int i = 0; i < PROXIES; i++) {
-            proxies.set(i, servers.restartProxy(proxies.get(i), PROXY_OPTIONS));
+            proxies.set(i, servers.restartProxy(proxies.get(i), PROXY_OPTIONS, List.of(settings)));
         }
     }
 

@@ -101,6 +101,15 @@ final class VerifiedStream {
                 });
     }
 
+    /** Appends {@code records} records, one after the other. */
+    CompletableFuture<?> append(ClientConnection client, int records) {
+        CompletableFuture<?> last = append(client);
+        for (int i = 1; i < records; i++) {
+            last = last.thenCompose(appended -> append(client));
+        }
+        return last;
+    }
+
     /** Reads and verifies the last record. The result is false if that was an earlier one than the last acknowledged. */
     CompletableFuture<Boolean> readLast(ClientConnection client) {
         List<String> lines = new ArrayList<>();
