@@ -382,6 +382,8 @@ public final class Reconciliation {
         return ledgers.read(ledger, loop).thenAccept(metadata -> {
             if (written) {
                 keep(ledger, "", "", "its entries are not those of a stream, or are unreadable");
+            } else if (metadata == null && probe.doubt() != null) {
+                findings.needed().add(keep(ledger, "", "", UNANSWERED + probe.doubt()));
             } else if (metadata == null) {
                 keep(ledger, "", "", "no running bookie has an entry of it");
             } else {

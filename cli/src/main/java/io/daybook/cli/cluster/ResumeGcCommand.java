@@ -74,12 +74,14 @@ final class ResumeGcCommand extends ConnectedCommand {
     private void verifyStreams(Findings findings) {
         findings.needed()
                 .forEach(row -> System.err.printf(
-                        "stream %s%s: %s%n",
-                        row.stream(), row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(), row.reason()));
+                        "%s%s: %s%n",
+                        row.stream().isEmpty() ? "an unknown stream" : "stream " + row.stream(),
+                        row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
+                        row.reason()));
         if (!findings.needed().isEmpty() && !acceptDataLoss) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "garbage collection would delete the only copies of records; run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
+                    "garbage collection would delete the only copies of records; start the bookies that do not respond and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
         }
     }
 

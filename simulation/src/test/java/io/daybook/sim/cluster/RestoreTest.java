@@ -358,6 +358,8 @@ class RestoreTest {
         assertThatThrownBy(() -> world.await(
                         handle.change(new OwnerMutations(self, held.epoch() + 1, 0, 0).claim(), deadline, () -> true)))
                 .isInstanceOf(StreamException.OwnershipLost.class);
+        assertThatThrownBy(() -> world.await(handle.change(UpkeepMutations.forceClose(1, 0), deadline, () -> true)))
+                .hasMessageContaining("finish 'daybook cluster restore'");
         assertThat(held.unended()).isNotEmpty();
         assertThat(new UpkeepMutations(0, 0)
                         .endAbandoned(held.epoch(), List.of(), held.tail(), -1, 0)
@@ -377,6 +379,25 @@ class RestoreTest {
                 .forEach(bookie -> cluster.bookie(bookie).node().kill());
 
         assertThat(tool.neededLedgers()).extracting(LedgerOutcome::ledger).containsExactly(Long.toString(unlisted));
+    }
+
+    @Test
+    void refusesToDeleteANewerLedgerWhoseBookiesAreDown() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.FILES);
+        writeSegment(5, 10);
+        long newer = describe().segments().get(1).ledger();
+        List<BookieId> holders = Objects.requireNonNull(cluster.ledgers().get(newer))
+                .lastFragment()
+                .bookies();
+        loss.run();
+        world.runFor(Duration.ofMinutes(2));
+        assertThat(tool.neededLedgers()).isNotEmpty();
+
+        holders.forEach(bookie -> cluster.bookie(bookie).node().kill());
+
+        assertThat(tool.neededLedgers()).extracting(LedgerOutcome::ledger).contains(Long.toString(newer));
     }
 
     private long writeUnlistedSegment() {

@@ -196,6 +196,15 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 current -> current.with(next -> markLost(seq, current, next, nowMillis))) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
+                if (RestoreMutations.isHeld(metadata)) {
+                    // The segment may have ended after the backup, and its successor would be discarded with its
+                    // records.
+                    return new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            "stream %s was restored from a backup; finish 'daybook cluster restore' before you close a segment"
+                                    .formatted(metadata.name()),
+                            null);
+                }
                 SegmentInfo segment = metadata.segment(seq);
                 if (segment != null && segment.state() != SegmentInfo.State.NEXT) {
                     return super.refusal(metadata);
