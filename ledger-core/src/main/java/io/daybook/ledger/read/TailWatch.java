@@ -582,6 +582,11 @@ final class TailWatch {
             refresh();
         }
         if (pollsInFlight > 0) {
+            if (idleLac == lastAddConfirmed) {
+                // The remaining poll may be a long one, and its bookie may be the one that lags.
+                idleLac = Long.MIN_VALUE;
+                nextRound();
+            }
             return;
         }
         Fragment fragment = metadata().lastFragment();

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Async;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -32,6 +33,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 /** Serves ListOffsets, which finds the earliest offset of a partition, its latest offset, or the offset of a time. */
 final class ListOffsetsHandler implements ApiHandler {
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(25);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     /** Thousands of simultaneous lookups would be so slow that each is repeated in the metadata store. */
     private static final int PARALLELISM = 64;
@@ -58,6 +60,7 @@ final class ListOffsetsHandler implements ApiHandler {
     @Override
     public CompletableFuture<ListOffsetsResponse> handle(KafkaRequest request) {
         ListOffsetsRequest message = request.message(ListOffsetsRequest.class);
+        Deadline lastStart = Deadline.after(components.loop().clock(), START_TIMEOUT);
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         List<Supplier<CompletableFuture<?>>> lookups = new ArrayList<>();
         for (ListOffsetsTopic wanted : message.topics()) {
@@ -75,8 +78,8 @@ final class ListOffsetsHandler implements ApiHandler {
                     result.setErrorCode(Errors.INVALID_REQUEST.code());
                     continue;
                 }
-                lookups.add(() -> topic.thenCompose(
-                                known -> find(streams.stream(known, partition.partition()), query.timestamp()))
+                lookups.add(() -> topic.thenCompose(known ->
+                                find(streams.stream(known, partition.partition()), query.timestamp(), lastStart))
                         .thenApply(found -> result.setOffset(found.offset()).setTimestamp(found.timestamp()))
                         .exceptionally(failure -> result.setErrorCode(
                                 streams.report(partition, failure).code())));
@@ -86,7 +89,10 @@ final class ListOffsetsHandler implements ApiHandler {
                 .thenApply(done -> new ListOffsetsResponse(response));
     }
 
-    private CompletableFuture<Found> find(LogStream stream, long timestamp) {
+    private CompletableFuture<Found> find(LogStream stream, long timestamp, Deadline lastStart) {
+        if (lastStart.expired(components.loop().clock())) {
+            throw new KafkaStorageException("the earlier partitions of the request took too long");
+        }
         if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
             return stream.describe().thenApply(info -> Found.withoutTime(info.head()));
         }

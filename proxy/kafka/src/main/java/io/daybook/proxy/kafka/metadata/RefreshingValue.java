@@ -50,7 +50,7 @@ final class RefreshingValue<T> {
         this(reader, () -> {}, loop);
     }
 
-    /** @param askAgain called after callers got an old value instead of the result of a read, once that read has ended */
+    /** @param askAgain called after callers got an invalidated value instead of the result of a read, once that read has ended */
     RefreshingValue(Supplier<CompletableFuture<T>> reader, Runnable askAgain, Loop loop) {
         this.askAgain = askAgain;
         this.reader = reader;
@@ -122,12 +122,19 @@ final class RefreshingValue<T> {
             read.result().completeExceptionally(failure);
         } else if (last != null) {
             read.result().complete(last);
-            afterRead(askAgain);
+            if (isOutdated(read)) {
+                afterRead(askAgain);
+            }
         } else {
             read.result()
                     .completeExceptionally(new StreamException.Unavailable(
                             Outcome.NOT_APPLIED, String.valueOf(failure.getMessage()), failure));
         }
+    }
+
+    /** Returns whether the stored value was invalidated before {@code read} began, and has not merely expired. */
+    private synchronized boolean isOutdated(Read<T> read) {
+        return stored != null && stored.generation() < read.generation();
     }
 
     private static boolean isOutage(Throwable failure) {
