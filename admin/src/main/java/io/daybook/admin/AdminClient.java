@@ -48,6 +48,8 @@ public final class AdminClient implements AutoCloseable {
                         .tlsEngineType(TlsEngineType.JDK)
                         .tlsCustomizer(context -> context.trustManager(tls.trust()))
                         .build();
+        // The first client of a JVM also creates one on the default factory, which fails during a shutdown.
+        WebClient unused = WebClient.of();
     }
 
     /**
