@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +60,9 @@ final class TailWatch {
 
     /** The longest timeout for a ledger that is idle. A process may follow thousands of those. */
     private static final Duration IDLE_POLL_TIMEOUT = Duration.ofSeconds(10);
+
+    /** How long polls stay short after an idle one has failed. Each such failure abandons a poll, which keeps its slot on the bookie. */
+    private static final Duration IDLE_RETRY_DELAY = Duration.ofMinutes(1);
 
     private static final Duration SECOND_POLL_DELAY = Duration.ofMillis(20);
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(2);
@@ -111,6 +115,8 @@ final class TailWatch {
 
     /** The LAC at which a poll has timed out. */
     private long idleLac = Long.MIN_VALUE;
+
+    private OptionalLong idleFailureNanos = OptionalLong.empty();
 
     /** The pending timer: a backoff, the delay before the second poll, or the timeout of the remaining poll. */
     private Loop.@Nullable Timer timer;
@@ -511,7 +517,10 @@ final class TailWatch {
                 && response.status() == Status.OK
                 && loop.clock().nanos() - sentNanos >= LONG_POLL_TIMEOUT.toNanos() / 2) {
             backoff = INITIAL_BACKOFF;
-            idleLac = knownLac;
+            if (idleFailureNanos.isEmpty()
+                    || loop.clock().nanos() - idleFailureNanos.getAsLong() >= IDLE_RETRY_DELAY.toNanos()) {
+                idleLac = knownLac;
+            }
             if (pollsInFlight == 0) {
                 sendPoll();
             } else {
@@ -585,6 +594,7 @@ final class TailWatch {
             if (idleLac == lastAddConfirmed) {
                 // The remaining poll may be a long one, and its bookie may be the one that lags.
                 idleLac = Long.MIN_VALUE;
+                idleFailureNanos = OptionalLong.of(loop.clock().nanos());
                 nextRound();
             }
             return;

@@ -85,6 +85,10 @@ public final class FakeBookies {
         // The records of the last strided read response.
         public ByteBuf lastRecords = Unpooled.EMPTY_BUFFER;
         public int polls;
+
+        /** Whether long polls are rejected with BUSY. */
+        public boolean rejectsPolls;
+
         int lacsWritten;
         int forces;
         public int groups;
@@ -176,6 +180,10 @@ public final class FakeBookies {
         }
 
         void poll(Fake fake, Request.Read poll, java.util.function.Consumer<Response> reply) {
+            if (fake.rejectsPolls) {
+                reply.accept(Response.Read.failed(poll.tag(), Status.BUSY, poll.ledgerId(), -1));
+                return;
+            }
             Ledger ledger = fake.ledgers.get(poll.ledgerId());
             if (ledger == null) {
                 reply.accept(Response.Read.failed(poll.tag(), Status.NO_SUCH_LEDGER, poll.ledgerId(), -1));

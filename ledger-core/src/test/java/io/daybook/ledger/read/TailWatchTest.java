@@ -112,6 +112,25 @@ final class TailWatchTest {
         assertThat(delivered).hasSize(2);
     }
 
+    @Test
+    void deliversPromptlyAndPollsModeratelyIfABookieRejectsIdlePolls() {
+        LedgerWriter writer = cluster.world.await(
+                cluster.client("w").create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
+        follow(cluster.world.await(cluster.client("r").open(writer.ledger(), OpenOptions.DEFAULT)), false);
+        append(writer, 1);
+        cluster.world.runFor(Duration.ofSeconds(5));
+        cluster.bookies.fakes.values().iterator().next().rejectsPolls = true;
+        int before = polls();
+
+        cluster.world.runFor(Duration.ofSeconds(100));
+
+        // No more than two polls every two seconds, and one abandoned round each minute.
+        assertThat(polls() - before).isLessThanOrEqualTo(106);
+        append(writer, 1);
+        cluster.world.runFor(Duration.ofMillis(20));
+        assertThat(delivered).hasSize(2);
+    }
+
     private int polls() {
         return cluster.bookies.fakes.values().stream()
                 .mapToInt(fake -> fake.polls)
