@@ -87,6 +87,10 @@ final class RefreshingValue<T> {
                     ? CompletableFuture.completedFuture(valid.value())
                     : Futures.own(read.result());
             if (shared != null) {
+                // The caller gets a value from before a change, so it must ask again.
+                if (shared.generation() < generation && !afterRead.contains(askAgain)) {
+                    afterRead.add(askAgain);
+                }
                 return result;
             }
             inFlight = read;
@@ -151,7 +155,9 @@ final class RefreshingValue<T> {
     /** Runs {@code step} once no read is in flight, whose result could undo an {@link #update}. */
     void afterRead(Runnable step) {
         synchronized (this) {
-            afterRead.add(step);
+            if (!afterRead.contains(step)) {
+                afterRead.add(step);
+            }
         }
         takeAfterRead().forEach(Runnable::run);
     }

@@ -87,6 +87,21 @@ final class RefreshingValueTest {
     }
 
     @Test
+    void remindsTheCallersThatSharedAReadFromBeforeAChange() {
+        load("old");
+        world.runFor(MAX_AGE);
+        assertThat(get()).isNotDone();
+        world.runFor(RefreshingValue.READ_TIMEOUT);
+        cached.invalidate();
+        assertThat(get()).isCompletedWithValue("old");
+        assertThat(get()).isCompletedWithValue("old");
+
+        respond(1, "new");
+
+        assertThat(reminders).isOne();
+    }
+
+    @Test
     void ignoresAReadThatStartedBeforeAnInvalidation() {
         get();
         cached.invalidate();
