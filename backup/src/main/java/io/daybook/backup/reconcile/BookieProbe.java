@@ -91,6 +91,7 @@ final class BookieProbe {
     private final SortedSet<BookieId> responsive;
     private final SortedMap<BookieId, String> doubts = new TreeMap<>();
     private final SortedMap<BookieId, String> lastingDoubts = new TreeMap<>();
+    private boolean entryReturned;
     private final Set<BookieId> suspects = new HashSet<>();
     private final Set<BookieId> lastingSuspects = new HashSet<>();
 
@@ -115,6 +116,7 @@ final class BookieProbe {
     /** Forgets what concerns single ledgers. */
     void clearDoubts() {
         doubts.clear();
+        entryReturned = false;
         suspects.clear();
     }
 
@@ -255,6 +257,7 @@ final class BookieProbe {
                                     ByteBuf body = response.body();
                                     Status status = response.status();
                                     if (status == Status.OK && body != null) {
+                                        entryReturned = true;
                                         found.set(decode(ledger, entry, body));
                                     } else {
                                         failures.add(() -> doubt(bookie, ledger, status));
@@ -266,6 +269,11 @@ final class BookieProbe {
                     }
                     return found.get();
                 });
+    }
+
+    /** Returns whether {@link #read} has received an entry since {@link #clearDoubts}, even one that is not a batch. */
+    boolean entryReturned() {
+        return entryReturned;
     }
 
     /** Copies an entry from a bookie that has it to {@code targets}, as far as they accept it. */

@@ -56,7 +56,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Reconciliation {
     /** Starts the reason for keeping a ledger whose entries may have been deleted, or may be on bookies that are down. */
-    public static final String UNANSWERED = "no responding bookie has an entry of it, but ";
+    public static final String UNANSWERED = "no bookie has returned an entry of it, but ";
 
     private static final int PARALLELISM = 64;
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
@@ -380,7 +380,9 @@ public final class Reconciliation {
         // If a bookie has not returned the entry, the ledger may belong to any stream.
         probe.keepDoubts();
         return ledgers.read(ledger, loop).thenAccept(metadata -> {
-            if (written) {
+            if (written && !probe.entryReturned() && probe.doubt() != null) {
+                findings.needed().add(keep(ledger, "", "", UNANSWERED + probe.doubt()));
+            } else if (written) {
                 keep(ledger, "", "", "its entries are not those of a stream, or are unreadable");
             } else if (metadata == null && probe.doubt() != null) {
                 findings.needed().add(keep(ledger, "", "", UNANSWERED + probe.doubt()));
