@@ -108,6 +108,11 @@ public final class RetryingMetaStore implements MetaStore {
     }
 
     @Override
+    public long generation() {
+        return store.generation();
+    }
+
+    @Override
     public Duration sessionTimeout(Duration requested) {
         return store.sessionTimeout(requested);
     }

@@ -90,6 +90,11 @@ public class ForwardingMetaStore implements MetaStore {
     }
 
     @Override
+    public long generation() {
+        return store.generation();
+    }
+
+    @Override
     public Watch watchSession(SessionListener listener, Loop loop) {
         return store.watchSession(listener, loop);
     }

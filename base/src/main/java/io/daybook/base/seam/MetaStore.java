@@ -118,6 +118,14 @@ public interface MetaStore extends AutoCloseable {
      */
     long sessionId();
 
+    /**
+     * Returns a number that increases when this store notices that the metadata was loaded from a backup. Versions start at 0 again then,
+     * so one that was read earlier no longer identifies the content of its node.
+     */
+    default long generation() {
+        return 0;
+    }
+
     /** Returns the effective session timeout for a requested one, which the servers may have raised or lowered. */
     default Duration sessionTimeout(Duration requested) {
         return requested;

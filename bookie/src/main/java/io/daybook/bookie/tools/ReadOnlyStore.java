@@ -80,6 +80,11 @@ public record ReadOnlyStore(MetaStore store) implements MetaStore {
     }
 
     @Override
+    public long generation() {
+        return store.generation();
+    }
+
+    @Override
     public Watch watchSession(SessionListener listener, Loop loop) {
         return store.watchSession(listener, loop);
     }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * retries and without a deadline (R7).
  *
  * <p>A write is repeated only if that read shows the node unchanged. The repetition has the same condition as the first
- * attempt, so at most one of them is applied, even if the first arrives late.
+ * attempt, so at most one of them is applied, even if the first arrives late. After a restore from a backup, the same version does not
+ * show that the node is unchanged, so the write ends with a conflict.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link MetaException}: UNAVAILABLE or REFUSED if nothing was written, and AMBIGUOUS only if the store was closed
@@ -232,6 +233,7 @@ public final class ConditionalWrites {
         private boolean responseLost;
 
         private int failures;
+        private final long generation = store.generation();
 
         Write(
                 String path,
@@ -247,6 +249,9 @@ public final class ConditionalWrites {
         }
 
         Promise<WriteOutcome> attempt() {
+            if (generation != store.generation() && conflict != Kind.NODE_EXISTS) {
+                return readBack(() -> loop.failed(restored()));
+            }
             return request.get().recoverWith(Exception.class, failure -> {
                 Kind kind = MetaFailures.kind(failure);
                 responseLost |= kind == Kind.AMBIGUOUS;
@@ -269,8 +274,21 @@ public final class ConditionalWrites {
                     .recoverWith(Exception.class, this::fail)
                     .thenCompose(node -> {
                         WriteOutcome outcome = resolver.resolve(node, responseLost);
-                        return outcome == null ? ifNotApplied.get() : loop.completed(outcome);
+                        if (outcome != null) {
+                            return loop.completed(outcome);
+                        }
+                        if (generation == store.generation() || conflict == Kind.NODE_EXISTS) {
+                            return ifNotApplied.get();
+                        }
+                        return conflict != null && node != null
+                                ? loop.completed(new WriteOutcome.Conflict(node))
+                                : loop.failed(restored());
                     });
+        }
+
+        private MetaException restored() {
+            return new MetaException(
+                    Kind.BAD_VERSION, "the metadata was restored during a write of %s; try again".formatted(path));
         }
 
         private <T extends @Nullable Object> Promise<T> fail(Exception failure) {

@@ -35,6 +35,8 @@ import org.slf4j.LoggerFactory;
  * <p>Requests succeed again once the original id is back. A cluster that never had an instance id passes the check as
  * long as its root exists and no instance id has appeared.
  *
+ * <p>A write with an expected version fails with BAD_VERSION if it was requested before this store noticed a restore.
+ *
  * <p>Thread safety: as for {@link MetaStore}.
  *
  * @hidden
@@ -53,6 +55,9 @@ public final class SameClusterStore implements MetaStore {
     private final AtomicLong idChanges = new AtomicLong();
     // The last successful check. It is valid only for its session, and until the id's node changes.
     private volatile @Nullable Verification verification;
+    // The creation time of the id's node in the last successful check. A restore creates the node again.
+    private @Nullable Long idCreatedMillis;
+    private volatile long generation;
     // Why the last check has failed, or null if it has succeeded.
     private volatile @Nullable Kind lastFailure;
 
@@ -132,17 +137,20 @@ public final class SameClusterStore implements MetaStore {
 
     @Override
     public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop) {
-        return execute(loop, Call.WRITE, verified -> verified.cas(path, data, expectedVersion, loop));
+        return write(loop, expectedVersion != ANY_VERSION, verified -> verified.cas(path, data, expectedVersion, loop));
     }
 
     @Override
     public Promise<Void> delete(String path, int expectedVersion, Loop loop) {
-        return execute(loop, Call.WRITE, verified -> verified.delete(path, expectedVersion, loop));
+        return write(loop, expectedVersion != ANY_VERSION, verified -> verified.delete(path, expectedVersion, loop));
     }
 
     @Override
     public Promise<Void> multi(List<Op> operations, Loop loop) {
-        return execute(loop, Call.WRITE, verified -> verified.multi(operations, loop));
+        return write(
+                loop,
+                operations.stream().anyMatch(SameClusterStore::expectsVersion),
+                verified -> verified.multi(operations, loop));
     }
 
     @Override
@@ -168,6 +176,11 @@ public final class SameClusterStore implements MetaStore {
     @Override
     public long sessionId() {
         return store.sessionId();
+    }
+
+    @Override
+    public long generation() {
+        return generation;
     }
 
     @Override
@@ -201,6 +214,25 @@ public final class SameClusterStore implements MetaStore {
     }
 
     // ---- executing one request
+
+    private <T extends @Nullable Object> Promise<T> write(
+            Loop loop, boolean expectsVersion, Function<MetaStore, Promise<T>> request) {
+        long requestedIn = generation;
+        return execute(
+                loop,
+                Call.WRITE,
+                verified -> expectsVersion && generation != requestedIn
+                        ? loop.failed(new MetaException(
+                                Kind.BAD_VERSION,
+                                "the metadata at %s was restored during a write; try again".formatted(uri)))
+                        : request.apply(verified));
+    }
+
+    private static boolean expectsVersion(Op operation) {
+        return operation instanceof Op.CheckVersion
+                || (operation instanceof Op.Set set && set.expectedVersion() != ANY_VERSION)
+                || (operation instanceof Op.Delete delete && delete.expectedVersion() != ANY_VERSION);
+    }
 
     private <T extends @Nullable Object> Promise<T> execute(
             Loop loop, Call call, Function<MetaStore, Promise<T>> request) {
@@ -249,10 +281,20 @@ public final class SameClusterStore implements MetaStore {
                         lastFailure = null;
                         LOG.info("the metadata of the cluster at {} is available again", uri);
                     }
+                    if (node != null) {
+                        noteCreation(node.createdMillis());
+                    }
                     Verification found = new Verification(session, changes, asked);
                     verification = found;
                     return found;
                 });
+    }
+
+    private synchronized void noteCreation(long createdMillis) {
+        if (idCreatedMillis != null && idCreatedMillis != createdMillis) {
+            generation = generation + 1;
+        }
+        idCreatedMillis = createdMillis;
     }
 
     private MetaException missingCluster() {

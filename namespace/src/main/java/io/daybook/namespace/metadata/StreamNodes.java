@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,13 @@ public final class StreamNodes implements StreamMetadataStore {
     public static final int SEGMENTS_MAX = 256;
 
     private static final int NO_VERSION = -1;
+
+    /**
+     * What each restore adds to the versions that this class returns. The versions of nodes start at 0 again, and a change that was derived
+     * from the lost metadata must not match them.
+     */
+    private static final int VERSIONS_PER_GENERATION = 1 << 20;
+
     private static final long PAGE_CACHE_BYTES_MAX = 32 << 20;
 
     /** The approximate heap size of a parsed segment descriptor, and of a cache entry without its segments. */
@@ -75,12 +83,12 @@ public final class StreamNodes implements StreamMetadataStore {
 
     @Override
     public Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop loop) {
-        return loop.adopt(decode(stream, store.get(layout.stream(stream), loop), NO_VERSION, loop));
+        return loop.adopt(decode(stream, store::get, NO_VERSION, loop));
     }
 
     @Override
     public Promise<@Nullable Versioned<StreamMetadata>> readLinearizable(StreamId stream, Loop loop) {
-        return loop.adopt(decode(stream, store.getLinearizable(layout.stream(stream), loop), NO_VERSION, loop));
+        return loop.adopt(decode(stream, store::getLinearizable, NO_VERSION, loop));
     }
 
     @Override
@@ -116,6 +124,20 @@ public final class StreamNodes implements StreamMetadataStore {
         return writeOps(StreamMetadataFormat.write(next, segmentsMax), expectedVersion);
     }
 
+    /** Returns the operation that fails if the stream has changed since it was read. */
+    Op checkOp(Versioned<StreamMetadata> found) {
+        return new Op.CheckVersion(layout.stream(found.value().id()), nodeVersion(found.version()));
+    }
+
+    private int versionBase() {
+        return (int) store.generation() * VERSIONS_PER_GENERATION;
+    }
+
+    private int nodeVersion(int version) {
+        int sinceRestore = version - versionBase();
+        return sinceRestore < 0 ? Integer.MAX_VALUE : sinceRestore;
+    }
+
     /** Returns the operations that create a new stream and its name. */
     List<Op> createOps(StreamMetadata stream) {
         return List.of(
@@ -137,7 +159,7 @@ public final class StreamNodes implements StreamMetadataStore {
                 written.record(),
                 // The compare-and-set comes first, so that a conflict is reported as BAD_VERSION and not as a failure
                 // on a page.
-                expectedVersion));
+                nodeVersion(expectedVersion)));
         written.createdPages()
                 .forEach((n, page) -> all.add(new Op.Create(layout.page(stream, n), page, Mode.PERSISTENT)));
         written.removedPages().forEach(n -> all.add(new Op.Delete(layout.page(stream, n), MetaStore.ANY_VERSION)));
@@ -179,8 +201,12 @@ public final class StreamNodes implements StreamMetadataStore {
      * @param incompleteVersion the version of the node for which a page was missing in the previous attempt
      */
     private Promise<@Nullable Versioned<StreamMetadata>> decode(
-            StreamId stream, Promise<@Nullable Node> read, int incompleteVersion, Loop loop) {
-        return read.thenCompose(node -> {
+            StreamId stream, BiFunction<String, Loop, Promise<@Nullable Node>> read, int incompleteVersion, Loop loop) {
+        int base = versionBase();
+        return read.apply(layout.stream(stream), loop).thenCompose(node -> {
+            if (base != versionBase()) {
+                return decode(stream, read, NO_VERSION, loop);
+            }
             if (node == null) {
                 return loop.completed(null);
             }
@@ -191,7 +217,7 @@ public final class StreamNodes implements StreamMetadataStore {
                         int missing = found.indexOf(null);
                         if (missing < 0) {
                             return loop.completed(
-                                    new Versioned<>(StreamMetadataFormat.decode(stored, found), node.version()));
+                                    new Versioned<>(StreamMetadataFormat.decode(stored, found), base + node.version()));
                         }
                         if (node.version() == incompleteVersion) {
                             throw new StreamException.Corrupt(
@@ -199,7 +225,7 @@ public final class StreamNodes implements StreamMetadataStore {
                                             .formatted(stream, layout.page(stream, numbers.get(missing))),
                                     null);
                         }
-                        return decode(stream, store.getLinearizable(layout.stream(stream), loop), node.version(), loop);
+                        return decode(stream, store::getLinearizable, node.version(), loop);
                     });
         });
     }

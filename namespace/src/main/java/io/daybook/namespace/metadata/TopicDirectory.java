@@ -229,8 +229,7 @@ public final class TopicDirectory {
     private List<List<Op>> configurations(
             List<Versioned<StreamMetadata>> partitions, UnaryOperator<TopicConfig> change) {
         Versioned<StreamMetadata> first = partitions.get(0);
-        List<Op> transaction = new ArrayList<>(
-                List.of(new Op.CheckVersion(layout.stream(first.value().id()), first.version())));
+        List<Op> transaction = new ArrayList<>(List.of(streams.checkOp(first)));
         List<List<Op>> transactions = new ArrayList<>(List.of(transaction));
         int transactionBytes = 0;
         for (Versioned<StreamMetadata> partition : partitions) {

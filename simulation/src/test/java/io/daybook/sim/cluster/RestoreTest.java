@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
@@ -14,7 +17,11 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.WriteOutcome;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceLayout;
@@ -41,6 +48,7 @@ import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.Replacement;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
@@ -367,6 +375,55 @@ class RestoreTest {
                 .isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsTheHoldAgainstAWriteWithAVersionFromBeforeTheLoss(boolean transaction) {
+        world.await(namespace.create("s", PLAIN));
+        String path = layout().stream(describe().id());
+        SimNode late = cluster.newNode("late");
+        Loop loop = late.loop("main");
+        MetaStore store = world.await(SameClusterStore.open(late.metaStore(), SimCluster.URI, loop));
+        MetaStore.Node before = Objects.requireNonNull(world.await(store.get(path, loop)));
+        backUp(Source.BACKUP).run();
+
+        ConditionalWrites writes = new ConditionalWrites(store);
+        if (transaction) {
+            List<MetaStore.Op> set = List.of(new MetaStore.Op.Set(path, before.data(), before.version()));
+            assertThatThrownBy(() -> world.await(writes.multi(set, path, node -> false, loop)))
+                    .hasMessageContaining("restored during a write");
+        } else {
+            assertThat(world.await(writes.cas(path, before.data(), before.version(), loop)))
+                    .isInstanceOf(WriteOutcome.Conflict.class);
+        }
+
+        MetaStore.Node after = Objects.requireNonNull(world.await(store.get(path, loop)));
+        assertThat(after.version()).isEqualTo(before.version());
+        assertThat(after.data()).isEqualTo(RestoreMutations.hold(before.data()));
+        assertThat(world.await(store.cas(path, after.data(), after.version(), loop)))
+                .isEqualTo(1);
+    }
+
+    @Test
+    void keepsTheHoldAgainstAChangeOfMetadataThatWasReadBeforeTheLoss() {
+        world.await(namespace.create("s", PLAIN));
+        StreamId id = describe().id();
+        SimNode late = cluster.newNode("late");
+        Loop loop = late.loop("main");
+        StreamNodes nodes =
+                new StreamNodes(world.await(SameClusterStore.open(late.metaStore(), SimCluster.URI, loop)), layout());
+        Versioned<StreamMetadata> before = Objects.requireNonNull(world.await(nodes.read(id, loop)));
+        backUp(Source.BACKUP).run();
+        Versioned<StreamMetadata> held = Objects.requireNonNull(world.await(nodes.read(id, loop)));
+
+        assertThatThrownBy(() -> world.await(nodes.replace(before.value(), before.version(), loop)))
+                .isInstanceOfSatisfying(
+                        MetaException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(MetaException.Kind.BAD_VERSION));
+        assertThat(RestoreMutations.isHeld(world.await(nodes.replace(held.value(), held.version(), loop))
+                        .value()))
+                .isTrue();
+    }
+
     @Test
     void refusesToDeleteAnUnlistedLedgerWhoseBookiesAreDown() {
         long unlisted = writeUnlistedSegment();
@@ -398,6 +455,31 @@ class RestoreTest {
         holders.forEach(bookie -> cluster.bookie(bookie).node().kill());
 
         assertThat(tool.neededLedgers()).extracting(LedgerOutcome::ledger).contains(Long.toString(newer));
+    }
+
+    @Test
+    void refusesToDeleteANewerLedgerWhoseEntriesCannotBeRead() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.FILES);
+        writeSegment(5, 10);
+        long newer = describe().segments().get(1).ledger();
+        List<BookieId> holders = Objects.requireNonNull(cluster.ledgers().get(newer))
+                .lastFragment()
+                .bookies();
+        world.runFor(Duration.ofMinutes(2));
+        holders.forEach(bookie -> cluster.bookie(bookie).node().kill());
+        holders.forEach(bookie -> cluster.bookie(bookie).node().restart());
+        world.runFor(Duration.ofMinutes(1));
+        loss.run();
+        world.runFor(Duration.ofMinutes(2));
+
+        holders.forEach(bookie -> cluster.bookie(bookie).node().disk().failNextRead("bad sector"));
+
+        assertThat(tool.neededLedgers())
+                .filteredOn(row -> row.ledger().equals(Long.toString(newer)))
+                .singleElement()
+                .satisfies(row -> assertThat(row.reason()).startsWith(Reconciliation.UNANSWERED));
     }
 
     private long writeUnlistedSegment() {

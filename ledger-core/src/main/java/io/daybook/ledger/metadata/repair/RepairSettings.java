@@ -59,8 +59,9 @@ public final class RepairSettings {
                                     ? writes.create(
                                             path, EMPTY, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.NEVER, loop)
                                     : writes.delete(path, node.version(), loop);
-                            // A conflict means that another process has made the same change.
-                            return write.thenAccept(done -> {});
+                            return write.thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
+                                    ? setEnabled(enabled, loop)
+                                    : loop.completed(null));
                         }));
     }
 
@@ -96,12 +97,13 @@ public final class RepairSettings {
         byte[] data = text(delay);
         return Async.on(
                 loop,
-                // A conflict is ignored: the competing write triggers the audit too.
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null
                                 ? writes.create(path, data, loop)
                                 : writes.cas(path, data, node.version(), loop))
-                        .thenAccept(done -> {}));
+                        .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
+                                ? loop.completed(null)
+                                : setDelay(delay, loop)));
     }
 
     /** Calls {@code changed} soon after either setting has been written. */
