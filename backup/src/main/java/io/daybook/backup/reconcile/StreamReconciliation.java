@@ -6,9 +6,11 @@ import io.daybook.backup.reconcile.LedgerRebuild.Label;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.LedgerIdGenerator;
+import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -321,29 +323,37 @@ final class StreamReconciliation {
                 : change(RestoreMutations.rebuild(before, rebuilt, notBefore)).thenRun(() -> {});
     }
 
-    /** A stream that was deleted after the backup can end before its cursors, which would then skip new records. */
+    /**
+     * A stream that was deleted after the backup, or has lost its newest records, can end before its cursors, which would then skip new
+     * records. A consumer that has survived the restore may be ahead of the backup, so it loses its cursor.
+     */
     private Promise<Void> lowerCursors(long end) {
         CursorNodes cursors = new CursorNodes(context.store(), layout);
-        return !held || consumedEnd <= end
+        return !held || (consumedEnd <= end && !evidence().mayLackRecords())
                 ? loop.completed(null)
                 : cursors.list(stream.id(), loop)
                         .thenCompose(all -> Async.forEach(
-                                loop,
-                                all.keySet(),
-                                1,
-                                name -> cursors.read(stream.id(), new StreamName(name), loop)
-                                        .thenCompose(cursor ->
-                                                cursor == null || cursor.value().getOffset() <= end
-                                                        ? loop.completed(null)
-                                                        : cursors.replace(
-                                                                        stream.id(),
-                                                                        new StreamName(name),
-                                                                        cursor.value().toBuilder()
-                                                                                .setOffset(end)
-                                                                                .build(),
-                                                                        cursor.version(),
-                                                                        loop)
-                                                                .thenRun(() -> {}))));
+                                loop, all.keySet(), 1, name -> lowerCursor(cursors, new StreamName(name), end)));
+    }
+
+    private Promise<Void> lowerCursor(CursorNodes cursors, StreamName name, long end) {
+        return cursors.read(stream.id(), name, loop).thenCompose(cursor -> {
+            if (cursor == null
+                    || (cursor.value().getOffset() <= end
+                            && cursor.value().getHolder().isEmpty())) {
+                return loop.completed(null);
+            }
+            CursorRecord lowered = cursor.value().toBuilder()
+                    .setOffset(Math.min(end, cursor.value().getOffset()))
+                    .setLeaseEpoch(cursor.value().getLeaseEpoch() + 1)
+                    .clearHolder()
+                    .build();
+            return MetaFailures.recover(
+                    cursors.replace(stream.id(), name, lowered, cursor.version(), loop)
+                            .thenRun(() -> {}),
+                    MetaException.Kind.BAD_VERSION,
+                    () -> lowerCursor(cursors, name, end));
+        });
     }
 
     private Promise<Void> closeLedgers(List<Link> links) {

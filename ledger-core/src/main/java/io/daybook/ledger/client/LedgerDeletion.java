@@ -36,6 +36,7 @@ final class LedgerDeletion {
     private final Loop loop;
     private final LedgerMetadataStore metadata;
     private final Promise<Void> result;
+    private final long generation;
     private int attempts;
 
     /**
@@ -51,6 +52,7 @@ final class LedgerDeletion {
         this.loop = clientLoop.loop();
         this.metadata = clientLoop.metadata();
         this.result = result;
+        this.generation = metadata.generation();
     }
 
     void start() {
@@ -98,6 +100,14 @@ final class LedgerDeletion {
     }
 
     private void remove(Versioned<LedgerMetadata> current) {
+        if (generation != metadata.generation()) {
+            // The restored metadata may need the ledger again.
+            fail(new LedgerException.MetadataFailed(
+                    Outcome.NOT_APPLIED,
+                    "ledger %s was not deleted: the metadata was restored in the meantime; try again".formatted(ledger),
+                    null));
+            return;
+        }
         attempts++;
         Futures.whenDone(metadata.delete(ledger, current.version(), loop), loop, (outcome, failure) -> {
             if (failure != null) {

@@ -54,6 +54,11 @@ public final class LedgerMetadataStore {
         this.firstSession = store.sessionId();
     }
 
+    /** See {@link MetaStore#generation}. */
+    public long generation() {
+        return store.generation();
+    }
+
     /** Returns the store of repair hints, which record the entries that may lack copies. */
     public RepairHintStore hints() {
         return hints;

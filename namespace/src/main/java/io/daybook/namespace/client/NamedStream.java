@@ -233,6 +233,8 @@ record NamedStream(
     @Override
     public CompletableFuture<StreamInfo> truncate(StartPosition before) {
         Objects.requireNonNull(before, "before must not be null; use a position such as StartPosition.tail()");
+        Function<StreamMetadata, @Nullable StreamException> current =
+                components.deletion().unlessRestoredLater();
         return changeAndDescribe(() -> checkClock()
                 .thenCompose(ready -> before.kind() == StartPosition.Kind.TIME
                         ? truncationOffset(
@@ -240,7 +242,7 @@ record NamedStream(
                                 OptionalLong.of(components.clock().localMillis()))
                         // A cursor can be beyond the tail. The second lookup rejects such an offset.
                         : offsetOf(before).thenCompose(offset -> offsetOf(StartPosition.offset(offset))))
-                .thenCompose(offset -> components.deletion().truncate(id, offset)));
+                .thenCompose(offset -> components.deletion().truncateIf(current, id, offset)));
     }
 
     @Override

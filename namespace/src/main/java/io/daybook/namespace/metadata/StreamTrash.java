@@ -69,7 +69,7 @@ public final class StreamTrash {
     /**
      * Deletes a partition of a topic whose partition 0 has been deleted. Idempotent.
      *
-     * @return a promise of the marked metadata, or of null if the partition has been purged
+     * @return a promise of the marked metadata, or of null if the partition has been purged or the topic is not deleted
      */
     public Promise<@Nullable StreamMetadata> addPartition(StreamId id) {
         NameRelease release = newRelease();
@@ -85,9 +85,16 @@ public final class StreamTrash {
         if (found == null || found.value().state() == LifeState.DELETING) {
             return loop.completed(found == null ? null : found.value());
         }
-        return add(found, release).thenApply(marked -> {
-            Deletions.LOG.info("deleted a partition of a deleted topic: stream={} id={}", marked.name(), marked.id());
-            return marked;
-        });
+        // A restore from a backup may have brought the topic back.
+        return streams.readLinearizable(TopicMetadata.topicId(found.value()), loop)
+                .thenCompose(first -> first != null && first.value().state() != LifeState.DELETING
+                        ? loop.completed(null)
+                        : add(found, release).thenApply(marked -> {
+                            Deletions.LOG.info(
+                                    "deleted a partition of a deleted topic: stream={} id={}",
+                                    marked.name(),
+                                    marked.id());
+                            return marked;
+                        }));
     }
 }

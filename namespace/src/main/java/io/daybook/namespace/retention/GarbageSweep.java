@@ -45,6 +45,7 @@ public final class GarbageSweep {
     private final Predicate<BookieId> remembersDeletions;
     private final Loop loop;
     private final List<Garbage> found = new ArrayList<>();
+    private long session;
 
     /**
      * One ledger that no stream needs.
@@ -88,7 +89,10 @@ public final class GarbageSweep {
      * @param streamDone runs on the loop after each stream
      */
     public Promise<List<Garbage>> run(boolean delete, Runnable streamDone) {
-        return Async.on(loop, () -> new RestoreGuard(store).isRestoring(loop))
+        return Async.on(loop, () -> {
+                    session = store.sessionId();
+                    return new RestoreGuard(store).isRestoring(loop);
+                })
                 .thenCompose(restoring -> restoring && delete
                         ? loop.<List<String>>failed(
                                 new StreamException.Invalid(
@@ -146,7 +150,12 @@ public final class GarbageSweep {
     }
 
     private Promise<Void> delete(StreamMetadata stream, LedgerId ledger) {
-        return loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, OpenOptions.DEFAULT.withLoop(loop)))
+        return loop.adopt(SegmentLedgers.delete(
+                        ledgers,
+                        stream.id(),
+                        ledger,
+                        OpenOptions.DEFAULT.withLoop(loop),
+                        () -> session == store.sessionId()))
                 .thenRun(() -> Deletions.LOG.info(
                         "deleted an unused ledger of stream {}: free-space command ledger={} stream={}",
                         stream.name(),

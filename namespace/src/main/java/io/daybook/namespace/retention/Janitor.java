@@ -57,6 +57,9 @@ public final class Janitor implements AutoCloseable {
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
     private static final int PARTITION_PARALLELISM = 16;
 
+    /** A purge takes a dozen requests, so one at a time would fall behind applications that delete streams concurrently. */
+    private static final int PURGE_PARALLELISM = 16;
+
     /** The pause between two sweeps while events report all changes. */
     private static final int SAFETY_SWEEP_INTERVALS = 15;
 
@@ -263,11 +266,23 @@ public final class Janitor implements AutoCloseable {
                 : loop.completed(null);
     }
 
+    /** A round purges only in its own session, because a restore from a backup can bring back what it has deleted so far. */
     private Promise<Void> runRound() {
+        long session = store.sessionId();
+        MetaStore pinned = store.inSession(session);
+        BooleanSupplier wanted = () -> isOpen() && store.sessionId() == session;
         return children(layout.trashDirectory())
                 .thenCompose(deleted -> deleted.isEmpty()
                         ? loop.<Void>completed(null)
-                        : restore.unlessRestoring(() -> forEachStream(deleted, "purge", this::purge), loop))
+                        : restore.unlessRestoring(
+                                () -> forEachStream(
+                                        deleted,
+                                        "purge",
+                                        stream -> purge(stream, pinned),
+                                        PURGE_PARALLELISM,
+                                        pacer,
+                                        wanted),
+                                loop))
                 .thenCompose(done -> readLastBackup());
     }
 
@@ -298,20 +313,25 @@ public final class Janitor implements AutoCloseable {
                                     scheduleIncomplete |= !slow;
                                     return List.of();
                                 })
-                                .thenCompose(ids -> forEachStream(ids, "maintain", this::maintain, pace, wanted))));
+                                .thenCompose(ids -> forEachStream(ids, "maintain", this::maintain, 1, pace, wanted))));
     }
 
     private Promise<Void> forEachStream(List<String> ids, String verb, Function<StreamId, Promise<Void>> step) {
-        return forEachStream(ids, verb, step, pacer, this::isOpen);
+        return forEachStream(ids, verb, step, 1, pacer, this::isOpen);
     }
 
-    /** Runs {@code step} for one stream after another. A malformed id or a failed step is logged and skipped. */
+    /** Runs {@code step} for each stream. A malformed id or a failed step is logged and skipped. */
     private Promise<Void> forEachStream(
-            List<String> ids, String verb, Function<StreamId, Promise<Void>> step, Pacer pace, BooleanSupplier wanted) {
+            List<String> ids,
+            String verb,
+            Function<StreamId, Promise<Void>> step,
+            int parallelism,
+            Pacer pace,
+            BooleanSupplier wanted) {
         return Async.forEachWhile(
                 loop,
                 ids,
-                1,
+                parallelism,
                 wanted,
                 id -> loop.<String>completed(id)
                         .thenApply(StreamId::parse)
@@ -332,10 +352,10 @@ public final class Janitor implements AutoCloseable {
     }
 
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
-    private Promise<Void> purge(StreamId stream) {
+    private Promise<Void> purge(StreamId stream, MetaStore pinned) {
         return store.get(layout.trash(stream), loop)
                 .thenCompose(node -> node == null ? loop.completed(false) : purgeLedgers(stream, node))
-                .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
+                .thenCompose(purged -> purged ? deleteMetadata(stream, pinned) : loop.completed(null));
     }
 
     /** Finishes the deletion of the stream's topic, which may have been interrupted, and then purges its ledgers. */
@@ -367,14 +387,14 @@ public final class Janitor implements AutoCloseable {
      * Deletes the cursors and the metadata of a stream. The trash node is deleted last, so that the next round resumes
      * an interrupted purge.
      */
-    private Promise<Void> deleteMetadata(StreamId stream) {
+    private Promise<Void> deleteMetadata(StreamId stream, MetaStore pinned) {
         String cursors = layout.cursors(stream);
         return children(cursors)
                 .thenCompose(names -> Async.forEach(
-                        loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor))))
-                .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors)))
-                .thenCompose(done -> deleteWithPages(stream))
-                .thenCompose(done -> ignoreMissingNode(store.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
+                        loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor), pinned)))
+                .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors), pinned))
+                .thenCompose(done -> deleteWithPages(stream, pinned))
+                .thenCompose(done -> ignoreMissingNode(pinned.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
                         .thenRun(() -> Deletions.LOG.info(
                                 "purged the metadata and cursors of a deleted stream from the trash stream={}",
                                 stream))));
@@ -397,21 +417,21 @@ public final class Janitor implements AutoCloseable {
     }
 
     /** Does nothing without the trash node, because a restore in the middle of a purge can bring the stream back. */
-    private Promise<Void> deleteIfInTrash(StreamId stream, List<String> paths) {
+    private Promise<Void> deleteIfInTrash(StreamId stream, List<String> paths, MetaStore pinned) {
         List<Op> all = new ArrayList<>();
         all.add(new Op.CheckVersion(layout.trash(stream), MetaStore.ANY_VERSION));
         paths.forEach(path -> all.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
-        return ignoreMissingNode(store.multi(all, loop));
+        return ignoreMissingNode(pinned.multi(all, loop));
     }
 
     /** Deletes a stream's node and its pages atomically, because the node cannot be read without them. */
-    private Promise<Void> deleteWithPages(StreamId stream) {
+    private Promise<Void> deleteWithPages(StreamId stream, MetaStore pinned) {
         String path = layout.stream(stream);
         return children(path).thenCompose(pages -> {
             List<String> paths = new ArrayList<>();
             pages.forEach(page -> paths.add(path + "/" + page));
             paths.add(path);
-            return deleteIfInTrash(stream, paths);
+            return deleteIfInTrash(stream, paths, pinned);
         });
     }
 

@@ -28,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,13 +79,20 @@ final class LedgerCollector {
         if (due.isEmpty()) {
             return loop.completed(0);
         }
+        BooleanSupplier sameSession = sameSession();
         // The metadata may be stale, so read it again and delete only what is still garbage.
         StreamMetadataHandle handle = new StreamMetadataHandle(store, metadata.id(), loop);
         return handle.read(deadline())
                 .thenApply(latest ->
                         due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
-                .thenCompose(garbage -> deleteLedgers(metadata, garbage, "it is truncated or unused"))
-                .thenCompose(deleted -> removeFromMetadata(handle, deleted));
+                .thenCompose(garbage -> deleteLedgers(metadata, garbage, "it is truncated or unused", sameSession))
+                .thenCompose(deleted ->
+                        sameSession.getAsBoolean() ? removeFromMetadata(handle, deleted) : loop.completed(0));
+    }
+
+    private BooleanSupplier sameSession() {
+        long session = store.sessionId();
+        return () -> session == store.sessionId();
     }
 
     private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
@@ -108,6 +116,7 @@ final class LedgerCollector {
      * @return a promise of whether all ledgers of the stream are gone
      */
     Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
+        BooleanSupplier sameSession = sameSession();
         return store.readLinearizable(stream, loop).thenCompose(found -> {
             if (found == null) {
                 return loop.completed(true);
@@ -128,7 +137,7 @@ final class LedgerCollector {
                     .map(GarbageLedger::ledger)
                     .toList();
             return existing(due)
-                    .thenCompose(remaining -> deleteLedgers(metadata, remaining, "the stream was deleted")
+                    .thenCompose(remaining -> deleteLedgers(metadata, remaining, "the stream was deleted", sameSession)
                             .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(remaining)))
                     .thenApply(purged -> {
                         if (purged) {
@@ -169,13 +178,15 @@ final class LedgerCollector {
     }
 
     /** Deletes one ledger after another, and completes with those that are gone. A failure is logged and skipped. */
-    private Promise<Set<LedgerId>> deleteLedgers(StreamMetadata stream, List<LedgerId> garbage, String reason) {
+    private Promise<Set<LedgerId>> deleteLedgers(
+            StreamMetadata stream, List<LedgerId> garbage, String reason, BooleanSupplier sameSession) {
         Set<LedgerId> deleted = new LinkedHashSet<>();
-        return Async.forEach(
+        return Async.forEachWhile(
                         loop,
                         garbage,
                         1,
-                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, options))
+                        sameSession,
+                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, options, sameSession))
                                 .thenRun(() -> {
                                     deleted.add(ledger);
                                     Deletions.LOG.info(

@@ -4,9 +4,10 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the load that a sequential scan puts on the metadata store, by pausing after each batch of steps. Confined to
+ * Limits the load that a scan puts on the metadata store, by pausing after each batch of steps. Confined to
  * one loop.
  */
 final class Pacer {
@@ -22,6 +23,7 @@ final class Pacer {
     private final Loop loop;
     private final boolean slow;
     private long steps;
+    private @Nullable Promise<Void> pause;
 
     Pacer(Loop loop) {
         this(loop, false);
@@ -36,8 +38,9 @@ final class Pacer {
     /** Counts a finished step. Completes when the next one may start. */
     Promise<Void> afterStep() {
         steps++;
-        return steps % BATCH_SIZE == 0
-                ? Async.delay(loop, slow && steps > SLOW_BURST ? SLOW_BATCH_DELAY : BATCH_DELAY)
-                : loop.completed(null);
+        if (steps % BATCH_SIZE == 0) {
+            pause = Async.delay(loop, slow && steps > SLOW_BURST ? SLOW_BATCH_DELAY : BATCH_DELAY);
+        }
+        return pause == null || pause.isDone() ? loop.completed(null) : pause.copy();
     }
 }

@@ -18,6 +18,7 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
@@ -68,14 +69,25 @@ public final class RecordDeletion {
     }
 
     /**
-     * Truncates a stream to {@code offset}, which must not be beyond the tail, and adds the stream to the
-     * {@link TruncationQueue} in the same transaction. {@link ClusterClock#ready} must have completed.
+     * Returns a condition for {@link #truncateIf} that rejects the truncation if the stream may have been restored after this call. A
+     * restore can shorten a stream, so an offset that was looked up before it may be beyond the tail.
      */
-    public Promise<Void> truncate(StreamId stream, long offset) {
-        return truncateIf(metadata -> null, stream, offset);
+    public Function<StreamMetadata, @Nullable StreamException> unlessRestoredLater() {
+        long session = streams.sessionId();
+        return metadata -> session == streams.sessionId()
+                        || RestoreMutations.backupEnd(metadata).isEmpty()
+                ? null
+                : new StreamException.Unavailable(
+                        Outcome.UNKNOWN,
+                        "stream '%s' may have been restored during its truncation; try again"
+                                .formatted(metadata.name()),
+                        null);
     }
 
-    /** Truncates a stream as {@link #truncate} does, unless {@code condition} returns a failure for its metadata. */
+    /**
+     * Truncates a stream to {@code offset}, which must not be beyond the tail, unless {@code condition} returns a failure for its metadata.
+     * Adds the stream to the {@link TruncationQueue} in the same transaction. {@link ClusterClock#ready} must have completed.
+     */
     public Promise<Void> truncateIf(
             Function<StreamMetadata, @Nullable StreamException> condition, StreamId stream, long offset) {
         StreamMetadataHandle handle = new StreamMetadataHandle(

@@ -33,11 +33,13 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
@@ -653,6 +655,53 @@ class RestoreTest {
 
         writeSegment(0, 6);
         assertThat(offsetOfNewCursor("c")).isZero();
+    }
+
+    @Test
+    void takesACursorFromAConsumerThatIsAheadOfTheRestoredStream() {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        world.await(writer.flush());
+        world.runFor(Duration.ofSeconds(5));
+        SimNode late = cluster.newNode("late");
+        StreamCursor cursor =
+                world.await(world.await(cluster.connect(late)).namespace().openCursor("s", "c", CursorOptions.DEFAULT));
+        world.await(cursor.commit(5));
+        Runnable loss = backUp(Source.BACKUP);
+        late.pause(UNTIL_DELETED.multipliedBy(2));
+        world.await(writer.close());
+        world.await(namespace.delete("s"));
+        world.runFor(UNTIL_DELETED);
+
+        loss.run();
+        reconcile();
+        world.runFor(UNTIL_DELETED);
+
+        writeSegment(0, 6);
+        assertThat(offsetOfNewCursor("c")).isZero();
+    }
+
+    @Test
+    void rejectsDeletionsThatBeganBeforeTheLoss() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        LedgerId ledger = new LedgerId(describe().segments().get(0).ledger());
+        Runnable loss = backUp(Source.BACKUP);
+        SimNode late = cluster.newNode("late");
+        SimCluster.Client client = world.await(cluster.connect(late));
+        LogStream stream = world.await(client.namespace().open("s"));
+        late.pause(UNTIL_DELETED);
+        CompletableFuture<?> deletion = client.ledgers().deleteUnrecoverable(ledger, OpenOptions.DEFAULT);
+        CompletableFuture<?> truncation = stream.truncate(StartPosition.offset(5));
+
+        loss.run();
+        reconcile();
+        world.runFor(UNTIL_DELETED);
+
+        assertThat(deletion).isCompletedExceptionally();
+        assertThat(truncation).isCompletedExceptionally();
+        checkRecords(0, 5);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.daybook.sim.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -10,6 +11,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.sim.ForwardingMetaStore;
+import io.daybook.sim.SimMetadata;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
@@ -125,6 +127,43 @@ final class JanitorTest {
         assertThat(trash()).isEmpty();
         assertThat(world.sim.metadata().node(layout.stream(stream))).isNotNull();
         assertThat(world.sim.metadata().children(layout.cursors(stream))).isNotEmpty();
+    }
+
+    @Test
+    void repeatsAPurgeThatARestoreHasUndoneBeforeItsLastStep() {
+        StreamId stream = deletedStream();
+        SimMetadata.Backup backup = world.sim.metadata().backup();
+        AtomicBoolean restored = new AtomicBoolean();
+        final class Restoring extends ForwardingMetaStore {
+            private final MetaStore store;
+
+            Restoring(MetaStore store) {
+                super(store);
+                this.store = store;
+            }
+
+            @Override
+            public MetaStore inSession(long id) {
+                return new Restoring(store.inSession(id));
+            }
+
+            @Override
+            public Promise<Void> delete(String path, int version, Loop loop) {
+                if (!path.equals(layout.trash(stream)) || restored.getAndSet(true)) {
+                    return super.delete(path, version, loop);
+                }
+                world.sim.metadata().restore(backup);
+                return Async.delay(loop, Duration.ofMinutes(1))
+                        .thenCompose(waited -> super.delete(path, version, loop));
+            }
+        }
+        world.janitor(Restoring::new);
+
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS.multipliedBy(2));
+
+        assertThat(restored).isTrue();
+        assertThat(world.sim.metadata().node(layout.stream(stream))).isNull();
+        assertThat(trash()).isEmpty();
     }
 
     @Test

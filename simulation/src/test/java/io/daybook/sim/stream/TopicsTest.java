@@ -8,6 +8,9 @@ import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.metadata.StreamTrash;
+import io.daybook.sim.SimNode;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
@@ -31,6 +34,22 @@ final class TopicsTest {
     private final StreamWorld world = new StreamWorld(5);
     private final Namespace namespace = world.process("a");
     private final Topics topics = namespace.topics();
+
+    @Test
+    void keepsThePartitionsOfATopicThatARestoreHasBroughtBack() {
+        StreamId second = create(2).partitions().get(1).id();
+        SimNode late = world.sim.node("late");
+        StreamTrash trash = new StreamTrash(
+                late.metaStore(),
+                world.layout(),
+                new StreamNodes(late.metaStore(), world.layout()),
+                null,
+                late.loop("main"));
+
+        assertThat(world.await(trash.addPartition(second))).isNull();
+
+        assertThat(world.sim.metadata().node(world.layout().trash(second))).isNull();
+    }
 
     private TopicInfo create(int partitions) {
         return world.await(topics.create("orders", partitions, CONFIG));

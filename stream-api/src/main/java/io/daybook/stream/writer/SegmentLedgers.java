@@ -20,6 +20,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -29,6 +30,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -369,7 +371,26 @@ public final class SegmentLedgers {
      */
     public static CompletableFuture<Void> delete(
             LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options) {
-        return ifOwnedBy(stream, ledger, ledgers, () -> ledgers.deleteUnrecoverable(ledger, options))
+        return delete(ledgers, stream, ledger, options, () -> true);
+    }
+
+    /**
+     * Deletes a ledger as the other overload does, but fails with Unavailable once {@code sameSession} is false. In a later session of the
+     * metadata store, the stream may have been restored from a backup, and may use the ledger again.
+     */
+    public static CompletableFuture<Void> delete(
+            LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options, BooleanSupplier sameSession) {
+        return ifOwnedBy(
+                        stream,
+                        ledger,
+                        ledgers,
+                        () -> sameSession.getAsBoolean()
+                                ? ledgers.deleteUnrecoverable(ledger, options)
+                                : CompletableFuture.failedFuture(new StreamException.Unavailable(
+                                        Outcome.NOT_APPLIED,
+                                        "ledger %s was not deleted: the session with the metadata store has expired; try again"
+                                                .formatted(ledger),
+                                        null)))
                 .handle((deleted, failure) -> {
                     if (failure != null && !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
                         throw new CompletionException(Futures.cause(failure));
