@@ -226,9 +226,7 @@ final class StreamReconciliation {
         if (isLeftToNextWriter(plan)) {
             return context.options().dryRun()
                     ? loop.completed(null)
-                    : closeEndedLedgers(plan)
-                            .thenCompose(done ->
-                                    change(RestoreMutations.release(highest(Label::epoch), highest(Label::seq), true)))
+                    : closeEndedLedgers(plan).thenCompose(done -> lowerCursors(Long.MAX_VALUE)).thenCompose(done -> change(RestoreMutations.release(highest(Label::epoch), highest(Label::seq), true)))
                             .thenRun(() -> {});
         }
         return apply(plan);
@@ -329,7 +327,7 @@ final class StreamReconciliation {
      */
     private Promise<Void> lowerCursors(long end) {
         CursorNodes cursors = new CursorNodes(context.store(), layout);
-        return !held || (consumedEnd <= end && !evidence().mayLackRecords())
+        return !held
                 ? loop.completed(null)
                 : cursors.list(stream.id(), loop)
                         .thenCompose(all -> Async.forEach(
@@ -345,7 +343,8 @@ final class StreamReconciliation {
             }
             CursorRecord lowered = cursor.value().toBuilder()
                     .setOffset(Math.min(end, cursor.value().getOffset()))
-                    .setLeaseEpoch(cursor.value().getLeaseEpoch() + 1)
+                    // Above the epochs of the acquisitions that the backup lacks.
+ .setLeaseEpoch(Math.max(cursor.value().getLeaseEpoch() + 1, context.clock().latestMillis()))
                     .clearHolder()
                     .build();
             return MetaFailures.recover(

@@ -81,7 +81,22 @@ final class LedgerDeletion {
                         failure -> fail(MetadataFailures.of(ledger, failure)));
     }
 
+    /** The restored metadata may need the ledger again, and its ensembles may be outdated. */
+    private boolean failIfRestored() {
+        boolean restored = generation != metadata.generation();
+        if (restored) {
+            fail(new LedgerException.MetadataFailed(
+                    Outcome.NOT_APPLIED,
+                    "ledger %s was not deleted: the metadata was restored in the meantime; try again".formatted(ledger),
+                    null));
+        }
+        return restored;
+    }
+
     private void recover(Versioned<LedgerMetadata> found) {
+        if (failIfRestored()) {
+            return;
+        }
         RecoveryRun.start(ledger, found, LedgerAccess.password(found.value(), options), clientLoop)
                 .onComplete(done -> remove(done.metadata()), this::onRecoveryFailed);
     }
@@ -100,14 +115,7 @@ final class LedgerDeletion {
     }
 
     private void remove(Versioned<LedgerMetadata> current) {
-        if (generation != metadata.generation()) {
-            // The restored metadata may need the ledger again.
-            fail(new LedgerException.MetadataFailed(
-                    Outcome.NOT_APPLIED,
-                    "ledger %s was not deleted: the metadata was restored in the meantime; try again".formatted(ledger),
-                    null));
-            return;
-        }
+        if (failIfRestored()) { return; }
         attempts++;
         Futures.whenDone(metadata.delete(ledger, current.version(), loop), loop, (outcome, failure) -> {
             if (failure != null) {

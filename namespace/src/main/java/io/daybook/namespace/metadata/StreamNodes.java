@@ -93,7 +93,8 @@ public final class StreamNodes implements StreamMetadataStore {
 
     @Override
     public long sessionId() {
-        return store.sessionId();
+        // A restore counts as a new session, even if the store has kept running.
+        return store.sessionId() + (store.generation() << 40);
     }
 
     @Override

@@ -90,7 +90,7 @@ public final class GarbageSweep {
      */
     public Promise<List<Garbage>> run(boolean delete, Runnable streamDone) {
         return Async.on(loop, () -> {
-                    session = store.sessionId();
+                    session = streams.sessionId();
                     return new RestoreGuard(store).isRestoring(loop);
                 })
                 .thenCompose(restoring -> restoring && delete
@@ -155,7 +155,7 @@ public final class GarbageSweep {
                         stream.id(),
                         ledger,
                         OpenOptions.DEFAULT.withLoop(loop),
-                        () -> session == store.sessionId()))
+                        () -> session == streams.sessionId()))
                 .thenRun(() -> Deletions.LOG.info(
                         "deleted an unused ledger of stream {}: free-space command ledger={} stream={}",
                         stream.name(),

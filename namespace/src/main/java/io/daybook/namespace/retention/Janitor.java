@@ -64,6 +64,7 @@ public final class Janitor implements AutoCloseable {
     private static final int SAFETY_SWEEP_INTERVALS = 15;
 
     private final MetaStore store;
+    private final StreamNodes streams;
     private final NamespaceLayout layout;
     private final StreamMaintenance maintenance;
     private final StreamTrash trash;
@@ -106,6 +107,7 @@ public final class Janitor implements AutoCloseable {
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
+        this.streams = streams;
         this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.restore = new RestoreGuard(store);
@@ -268,9 +270,9 @@ public final class Janitor implements AutoCloseable {
 
     /** A round purges only in its own session, because a restore from a backup can bring back what it has deleted so far. */
     private Promise<Void> runRound() {
-        long session = store.sessionId();
-        MetaStore pinned = store.inSession(session);
-        BooleanSupplier wanted = () -> isOpen() && store.sessionId() == session;
+        long session = streams.sessionId();
+ MetaStore pinned = store.inSession(store.sessionId());
+        BooleanSupplier wanted = () -> isOpen() && streams.sessionId() == session;
         return children(layout.trashDirectory())
                 .thenCompose(deleted -> deleted.isEmpty()
                         ? loop.<Void>completed(null)

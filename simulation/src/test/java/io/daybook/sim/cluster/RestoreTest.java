@@ -667,8 +667,8 @@ class RestoreTest {
         SimNode late = cluster.newNode("late");
         StreamCursor cursor =
                 world.await(world.await(cluster.connect(late)).namespace().openCursor("s", "c", CursorOptions.DEFAULT));
-        world.await(cursor.commit(5));
         Runnable loss = backUp(Source.BACKUP);
+ world.await(cursor.commit(5));
         late.pause(UNTIL_DELETED.multipliedBy(2));
         world.await(writer.close());
         world.await(namespace.delete("s"));
