@@ -668,7 +668,7 @@ class RestoreTest {
         StreamCursor cursor =
                 world.await(world.await(cluster.connect(late)).namespace().openCursor("s", "c", CursorOptions.DEFAULT));
         Runnable loss = backUp(Source.BACKUP);
- world.await(cursor.commit(5));
+        world.await(cursor.commit(5));
         late.pause(UNTIL_DELETED.multipliedBy(2));
         world.await(writer.close());
         world.await(namespace.delete("s"));
