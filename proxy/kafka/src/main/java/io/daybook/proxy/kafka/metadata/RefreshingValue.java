@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: thread-safe. The lock spares a cache hit the change of threads, and is not held during callbacks.
  */
 final class RefreshingValue<T> {
-    /** How long a caller waits for a read if the value is missing or known to have changed. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+    /** How long a caller waits for a read if the value is missing or known to have changed. kcat gives up after 5 s. */
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(4);
 
     /** How long a caller waits for a read if the value has merely expired. */
     static final Duration REFRESH_TIMEOUT = Duration.ofMillis(250);
