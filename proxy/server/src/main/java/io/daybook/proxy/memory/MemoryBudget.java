@@ -9,6 +9,7 @@ import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
@@ -29,6 +31,10 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Heavy clients cannot keep light ones waiting: an {@linkplain Reservation#expedite expedited} reservation that
  * would have to wait uses a spare sixteenth instead, which is not part of the capacity.
+ *
+ * <p>Requests that wait would take all memory that becomes free. While any do, each kind of {@link Unqueued} request may therefore pass
+ * them with up to a quarter of the capacity, or with one reservation of any size. If that exceeds the capacity, the others wait until
+ * enough is released.
  *
  * <p>Memory is <i>scarce</i> while more than half of the capacity is in use. While memory is scarce, an attempt to
  * reserve more evicts the reservations whose clients have made no progress for {@link #STALL_TIMEOUT}. Otherwise, a
@@ -43,6 +49,11 @@ public final class MemoryBudget {
 
     private static final long STALL_CHECK_NANOS = 1_000_000_000;
     private static final int SPARE_DIVISOR = 16;
+    private static final int UNQUEUED_DIVISOR = 4;
+
+    /** How long a request that retries counts as waiting after an attempt. */
+    private static final Duration RETRY_WINDOW = Duration.ofSeconds(1);
+
     private static final Comparator<Reservation> ARRIVAL_ORDER =
             Comparator.comparingLong(reservation -> reservation.arrival);
 
@@ -63,7 +74,16 @@ public final class MemoryBudget {
     private long used;
     private long capacity;
     private long spareUsed;
+    // The parts of used that the kinds of unqueued requests hold.
+    private final Map<Unqueued, Long> unqueuedUsed = new EnumMap<>(Unqueued.class);
+    private @Nullable Deadline retriesEnd;
     private final RecentDemand demand;
+
+    /** What a request that stays out of the queue does if it gets no memory. */
+    public enum Unqueued {
+        FAILS,
+        RETRIES
+    }
 
     private record Waiter(long bytes, Promise<Boolean> granted) {}
 
@@ -205,6 +225,7 @@ public final class MemoryBudget {
 
         private boolean expedited;
         private boolean inSpare;
+        private @Nullable Unqueued unqueued;
 
         private Reservation() {}
 
@@ -230,6 +251,23 @@ public final class MemoryBudget {
             return tryResize(bytes, false);
         }
 
+        /** Changes the size as {@link #tryResize} does, for a caller that fails or retries instead of waiting in the queue. */
+        public boolean tryResizeUnqueued(long bytes, Unqueued kind) {
+            synchronized (MemoryBudget.this) {
+                if (unqueued == null) {
+                    unqueued = kind;
+                    unqueuedUsed.merge(kind, inSpare ? 0 : held, Long::sum);
+                }
+            }
+            boolean granted = tryResize(bytes, false);
+            if (!granted && kind == Unqueued.RETRIES) {
+                synchronized (MemoryBudget.this) {
+                    retriesEnd = Deadline.after(clock, RETRY_WINDOW);
+                }
+            }
+            return granted;
+        }
+
         /** Changes the size to {@code bytes} unless that would make memory scarce. Use this for optional work. */
         public boolean tryResizeIfPlentiful(long bytes) {
             return tryResize(bytes, true);
@@ -244,7 +282,7 @@ public final class MemoryBudget {
                 grows = bytes > held;
                 freed = !grows;
                 scarce = used - (inSpare ? 0 : held) + bytes > capacity / 2;
-                granted = !closed && (!grows || (waiting() == 0 && (onlyIfPlentiful ? !scarce : fits(this, bytes))));
+                granted = !closed && (!grows || (onlyIfPlentiful ? waiting() == 0 && !scarce : mayGrowTo(bytes)));
                 if (granted) {
                     hold(bytes, inSpare && !grows);
                     arrival = grows ? 0 : arrival;
@@ -409,6 +447,20 @@ public final class MemoryBudget {
         }
 
         /** The caller must hold the budget's lock. */
+        private boolean mayGrowTo(long bytes) {
+            if (waiting() == 0 && fits(this, bytes)) {
+                return true;
+            }
+            boolean othersWait =
+                    waiting() > 0 || (unqueued == Unqueued.FAILS && retriesEnd != null && !retriesEnd.expired(clock));
+            if (unqueued == null || !othersWait) {
+                return false;
+            }
+            long share = capacity / UNQUEUED_DIVISOR;
+            return unqueuedUsed.getOrDefault(unqueued, 0L) - (inSpare ? 0 : held) + Math.min(bytes, share) <= share;
+        }
+
+        /** The caller must hold the budget's lock. */
         private boolean fitsInSpare(long bytes) {
             return expedited
                     && bytes <= RecentDemand.LIGHT_BYTES_MAX
@@ -421,7 +473,11 @@ public final class MemoryBudget {
         }
 
         private void hold(long bytes, boolean spare) {
-            used += (spare ? 0 : bytes) - (inSpare ? 0 : held);
+            long growth = (spare ? 0 : bytes) - (inSpare ? 0 : held);
+            used += growth;
+            if (unqueued != null) {
+                unqueuedUsed.merge(unqueued, growth, Long::sum);
+            }
             spareUsed += (spare ? bytes : 0) - (inSpare ? held : 0);
             held = bytes;
             inSpare = spare && bytes > 0;

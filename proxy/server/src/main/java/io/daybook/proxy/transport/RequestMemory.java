@@ -15,6 +15,8 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.MemoryBudget.Unqueued;
+import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.stream.StreamException;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.EventExecutor;
@@ -47,6 +49,9 @@ public final class RequestMemory {
     private final ServiceRequestContext context;
     private final Reservation reservation;
     private volatile long size;
+
+    // The declared size of a body that is still arriving, if that size has been reserved.
+    private volatile long reservedAhead;
 
     private RequestMemory(ServiceRequestContext context, Reservation reservation) {
         this.context = context;
@@ -93,6 +98,10 @@ public final class RequestMemory {
         @Override
         protected HttpObject filter(HttpObject part) {
             if (part instanceof HttpData data) {
+                // Bodies that grow side by side in scarce memory would all fail before they are complete.
+                if (reservedAhead == 0 && reservation.budget().isScarce()) {
+                    reservedAhead = Math.max(0, Math.min(headers().contentLength(), ServiceLimits.REQUEST_BYTES_MAX));
+                }
                 if (!tryResize(size + data.length())) {
                     throw rejection.translate(context, reservation.rejection());
                 }
@@ -117,7 +126,8 @@ public final class RequestMemory {
             reservation.expedite(reservation.budget().demand().add(client(), bytes - size));
         }
         size = bytes;
-        return reservation.tryResize(bytes <= FREE_BYTES ? 0 : COPIES * bytes);
+        return reservation.tryResizeUnqueued(
+                bytes <= FREE_BYTES ? 0 : COPIES * Math.max(bytes, reservedAhead), Unqueued.FAILS);
     }
 
     /** An HTTP client may use many connections, but its path names a stream. All gRPC clients share a few paths. */
@@ -150,6 +160,7 @@ public final class RequestMemory {
             return;
         }
         memory.reservation.clientDone();
+        memory.reservedAhead = 0;
         if (!memory.tryResize(bytes)) {
             throw memory.reservation.rejection();
         }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.MemoryBudget.Unqueued;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.List;
@@ -44,6 +45,41 @@ class MemoryBudgetTest {
         assertThat(next.tryResize(1)).isTrue();
         next.close();
         assertThat(budget.used()).isEqualTo(100);
+    }
+
+    @Test
+    void sharesTheCapacityBetweenTheQueueAndRequestsThatDoNotWait() {
+        Reservation first = holding(50);
+        Reservation second = holding(50);
+        CompletableFuture<Boolean> queued = budget.newReservation().reserve(50, LONG, loop);
+        Reservation body = budget.newReservation();
+
+        assertThat(body.tryResizeUnqueued(20, Unqueued.FAILS)).isTrue();
+        assertThat(budget.newReservation().tryResizeUnqueued(6, Unqueued.FAILS)).isFalse();
+        assertThat(body.tryResizeUnqueued(50, Unqueued.FAILS))
+                .as("alone, it may exceed the quarter")
+                .isTrue();
+
+        first.close();
+        assertThat(budget.waiting())
+                .as("the queue pauses until the budget is within its capacity")
+                .isOne();
+        second.close();
+        assertThat(world.await(queued)).isTrue();
+        body.close();
+        assertThat(budget.used()).isEqualTo(50);
+    }
+
+    @Test
+    void letsARequestThatWouldFailPassThoseThatRetry() {
+        holding(100);
+        Reservation body = budget.newReservation();
+        assertThat(body.tryResizeUnqueued(20, Unqueued.FAILS)).isFalse();
+
+        assertThat(budget.newReservation().tryResizeUnqueued(20, Unqueued.RETRIES))
+                .isFalse();
+
+        assertThat(body.tryResizeUnqueued(20, Unqueued.FAILS)).isTrue();
     }
 
     @Test

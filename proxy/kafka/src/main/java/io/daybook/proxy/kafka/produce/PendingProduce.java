@@ -152,7 +152,7 @@ final class PendingProduce {
         if (bytes <= 2L * data.records().sizeInBytes()) {
             // The connection has admitted the request, so a copy of a similar size is not refused.
             converted.resize(converted.bytes() + bytes);
-        } else if (!converted.tryResize(converted.bytes() + bytes)) {
+        } else if (!converted.tryResizeUnqueued(converted.bytes() + bytes, MemoryBudget.Unqueued.FAILS)) {
             session.stop();
             throw converted.rejection();
         }

@@ -166,7 +166,9 @@ final class RequestFrames implements AutoCloseable {
             int proportional = (int) Math.min(size, (long) GROWTH_FACTOR * (filled + arrived));
             if (memory.tryResizeIfPlentiful(charge(proportional))) {
                 capacity = proportional;
-            } else if (!memory.tryResize(charge(size))) {
+            } else if (!(size > QUEUED_BYTES_MAX
+                    ? memory.tryResizeUnqueued(charge(size), MemoryBudget.Unqueued.RETRIES)
+                    : memory.tryResize(charge(size)))) {
                 memory.clientDone();
                 if (size > QUEUED_BYTES_MAX) {
                     retryLater();

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class KafkaConnectionTest {
     private static final int SPARE_BYTES = BUDGET_BYTES / 16;
@@ -256,16 +257,28 @@ final class KafkaConnectionTest {
     }
 
     @Test
-    void closesConnectionsThatWaitTooLongForMemory() {
+    void servesAVeryLargeRequestWhileOthersQueueForMemory() {
         occupySpareMemory();
         try (Reservation others = port.requests.newReservation()) {
             others.resize(BUDGET_BYTES);
-            send(channel, ints(3 << 20, 0));
-            send(port.connect(), ints(50_000, 0));
+            send(port.connect(), produce(1, new byte[50_000]));
+            send(channel, produce(1, new byte[3 << 20]));
+            assertThat(port.calls).hasSize(1);
+            assertThat(port.requests.waiting()).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {50_000, 3 << 20})
+    void closesAConnectionThatWaitsTooLongForMemory(int size) {
+        occupySpareMemory();
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES);
+            send(channel, ints(size, 0));
             port.pass(ServiceLimits.REQUEST_TIMEOUT.plus(SECOND));
         }
         assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", "overloaded"))
-                .isEqualTo(2);
+                .isOne();
     }
 
     @Test
