@@ -226,7 +226,10 @@ final class StreamReconciliation {
         if (isLeftToNextWriter(plan)) {
             return context.options().dryRun()
                     ? loop.completed(null)
-                    : closeEndedLedgers(plan).thenCompose(done -> lowerCursors(Long.MAX_VALUE)).thenCompose(done -> change(RestoreMutations.release(highest(Label::epoch), highest(Label::seq), true)))
+                    : closeEndedLedgers(plan)
+                            .thenCompose(done -> lowerCursors(Long.MAX_VALUE))
+                            .thenCompose(done ->
+                                    change(RestoreMutations.release(highest(Label::epoch), highest(Label::seq), true)))
                             .thenRun(() -> {});
         }
         return apply(plan);
@@ -344,7 +347,8 @@ final class StreamReconciliation {
             CursorRecord lowered = cursor.value().toBuilder()
                     .setOffset(Math.min(end, cursor.value().getOffset()))
                     // Above the epochs of the acquisitions that the backup lacks.
- .setLeaseEpoch(Math.max(cursor.value().getLeaseEpoch() + 1, context.clock().latestMillis()))
+                    .setLeaseEpoch(Math.max(
+                            cursor.value().getLeaseEpoch() + 1, context.clock().latestMillis()))
                     .clearHolder()
                     .build();
             return MetaFailures.recover(

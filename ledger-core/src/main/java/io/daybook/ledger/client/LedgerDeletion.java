@@ -115,7 +115,9 @@ final class LedgerDeletion {
     }
 
     private void remove(Versioned<LedgerMetadata> current) {
-        if (failIfRestored()) { return; }
+        if (failIfRestored()) {
+            return;
+        }
         attempts++;
         Futures.whenDone(metadata.delete(ledger, current.version(), loop), loop, (outcome, failure) -> {
             if (failure != null) {

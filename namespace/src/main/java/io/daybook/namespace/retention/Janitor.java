@@ -271,7 +271,7 @@ public final class Janitor implements AutoCloseable {
     /** A round purges only in its own session, because a restore from a backup can bring back what it has deleted so far. */
     private Promise<Void> runRound() {
         long session = streams.sessionId();
- MetaStore pinned = store.inSession(store.sessionId());
+        MetaStore pinned = store.inSession(store.sessionId());
         BooleanSupplier wanted = () -> isOpen() && streams.sessionId() == session;
         return children(layout.trashDirectory())
                 .thenCompose(deleted -> deleted.isEmpty()
