@@ -1,5 +1,6 @@
 package io.daybook.proxy.grpc;
 
+import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.transport.RequestMemory;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -40,6 +41,8 @@ final class ResponseQueue<A> {
         this.requestsMax = requestsMax;
         this.bytesMax = bytesMax;
         this.memory = call.service().memory().requests().newReservation();
+        // Admitted messages continue to count against the share of the requests that do not wait.
+        memory.tryResizeUnqueued(0, MemoryBudget.Unqueued.FAILS);
         call.onEnd(memory::close);
         this.client.disableAutoRequest();
         this.client.setOnReadyHandler(() -> {

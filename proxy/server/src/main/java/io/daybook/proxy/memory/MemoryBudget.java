@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * would have to wait uses a spare sixteenth instead, which is not part of the capacity.
  *
  * <p>Requests that wait would take all memory that becomes free. While any do, each kind of {@link Unqueued} request may therefore pass
- * them with up to a quarter of the capacity, or with one reservation of any size. If that exceeds the capacity, the others wait until
+ * them with up to a quarter of the capacity, or with one larger reservation. The budget can then exceed its capacity by half, and the others wait until
  * enough is released.
  *
  * <p>Memory is <i>scarce</i> while more than half of the capacity is in use. While memory is scarce, an attempt to
@@ -107,6 +107,10 @@ public final class MemoryBudget {
     /** Returns what each client has recently asked of this budget, as far as the callers count it. */
     public RecentDemand demand() {
         return demand;
+    }
+
+    public Clock clock() {
+        return clock;
     }
 
     public synchronized long capacity() {
@@ -263,6 +267,9 @@ public final class MemoryBudget {
             if (!granted && kind == Unqueued.RETRIES) {
                 synchronized (MemoryBudget.this) {
                     retriesEnd = Deadline.after(clock, RETRY_WINDOW);
+                    // Partly received requests must not keep each other out of the share.
+                    unqueuedUsed.merge(kind, inSpare ? 0 : -held, Long::sum);
+                    unqueued = null;
                 }
             }
             return granted;
@@ -457,7 +464,9 @@ public final class MemoryBudget {
                 return false;
             }
             long share = capacity / UNQUEUED_DIVISOR;
-            return unqueuedUsed.getOrDefault(unqueued, 0L) - (inSpare ? 0 : held) + Math.min(bytes, share) <= share;
+            long own = inSpare ? 0 : held;
+            return unqueuedUsed.getOrDefault(unqueued, 0L) - own + Math.min(bytes, share) <= share
+                    && used - own + Math.min(bytes, capacity / 2) <= capacity + capacity / 2;
         }
 
         /** The caller must hold the budget's lock. */

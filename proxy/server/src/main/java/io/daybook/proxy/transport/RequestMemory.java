@@ -13,6 +13,7 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.RoutingContext;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.MemoryBudget.Unqueued;
@@ -20,9 +21,11 @@ import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.stream.StreamException;
 import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
@@ -46,12 +49,18 @@ public final class RequestMemory {
      */
     private static final int FREE_BYTES = 4 << 10;
 
+    /** Smaller bodies may belong to light clients, and are not reserved ahead. */
+    private static final int AHEAD_BYTES_MIN = 1 << 20;
+
+    private static final Duration AHEAD_TIMEOUT = Duration.ofSeconds(2);
+
     private final ServiceRequestContext context;
     private final Reservation reservation;
     private volatile long size;
 
     // The declared size of a body that is still arriving, if that size has been reserved.
     private volatile long reservedAhead;
+    private volatile @Nullable Deadline reservedAheadUntil;
 
     private RequestMemory(ServiceRequestContext context, Reservation reservation) {
         this.context = context;
@@ -98,10 +107,7 @@ public final class RequestMemory {
         @Override
         protected HttpObject filter(HttpObject part) {
             if (part instanceof HttpData data) {
-                // Bodies that grow side by side in scarce memory would all fail before they are complete.
-                if (reservedAhead == 0 && reservation.budget().isScarce()) {
-                    reservedAhead = Math.max(0, Math.min(headers().contentLength(), ServiceLimits.REQUEST_BYTES_MAX));
-                }
+                reserveAhead(headers().contentLength());
                 if (!tryResize(size + data.length())) {
                     throw rejection.translate(context, reservation.rejection());
                 }
@@ -118,6 +124,21 @@ public final class RequestMemory {
         public CompletableFuture<List<HttpObject>> collect(EventExecutor executor, SubscriptionOption... options) {
             Publisher<HttpObject> parts = subscriber -> subscribe(subscriber, executor);
             return StreamMessage.of(parts).collect(executor, options);
+        }
+    }
+
+    /**
+     * Reserves a large body at once if memory is scarce, because bodies that grow side by side would all fail before they are complete. A slow
+     * sender keeps only what it has sent.
+     */
+    private void reserveAhead(long declaredBytes) {
+        MemoryBudget budget = reservation.budget();
+        Deadline until = reservedAheadUntil;
+        if (until != null) {
+            reservedAhead = until.expired(budget.clock()) ? 0 : reservedAhead;
+        } else if (size == 0 && declaredBytes > AHEAD_BYTES_MIN && budget.isScarce()) {
+            reservedAhead = Math.min(declaredBytes, ServiceLimits.REQUEST_BYTES_MAX);
+            reservedAheadUntil = Deadline.after(budget.clock(), AHEAD_TIMEOUT);
         }
     }
 

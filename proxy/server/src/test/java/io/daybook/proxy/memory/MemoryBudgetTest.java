@@ -59,6 +59,9 @@ class MemoryBudgetTest {
         assertThat(body.tryResizeUnqueued(50, Unqueued.FAILS))
                 .as("alone, it may exceed the quarter")
                 .isTrue();
+        assertThat(budget.newReservation().tryResizeUnqueued(1, Unqueued.RETRIES))
+                .as("the limit of the excess")
+                .isFalse();
 
         first.close();
         assertThat(budget.waiting())
@@ -68,6 +71,18 @@ class MemoryBudgetTest {
         assertThat(world.await(queued)).isTrue();
         body.close();
         assertThat(budget.used()).isEqualTo(50);
+    }
+
+    @Test
+    void letsOneOfTwoPartlyReceivedRequestsPassTheQueue() {
+        Reservation first = holding(10);
+        Reservation second = holding(10);
+        holding(70);
+        assertThat(second.tryResizeUnqueued(30, Unqueued.RETRIES)).isFalse();
+        assertThat(budget.newReservation().reserve(50, LONG, loop)).isNotDone();
+
+        assertThat(first.tryResizeUnqueued(30, Unqueued.RETRIES)).isTrue();
+        assertThat(second.tryResizeUnqueued(30, Unqueued.RETRIES)).isFalse();
     }
 
     @Test

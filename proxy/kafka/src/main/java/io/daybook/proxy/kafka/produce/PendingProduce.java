@@ -152,11 +152,18 @@ final class PendingProduce {
         if (bytes <= 2L * data.records().sizeInBytes()) {
             // The connection has admitted the request, so a copy of a similar size is not refused.
             converted.resize(converted.bytes() + bytes);
-        } else if (!converted.tryResizeUnqueued(converted.bytes() + bytes, MemoryBudget.Unqueued.FAILS)) {
+        } else if (!tryExpand(bytes)) {
             session.stop();
             throw converted.rejection();
         }
         appends.add(new Append(topic, session, session.append(batch), result));
+    }
+
+    /** The budget admits one reservation of any size, so a request whose batches expand beyond half of it has the further ones refused. */
+    private boolean tryExpand(int bytes) {
+        long total = converted.bytes() + bytes;
+        return (converted.bytes() == 0 || total <= converted.budget().capacity() / 2)
+                && converted.tryResizeUnqueued(total, MemoryBudget.Unqueued.FAILS);
     }
 
     private void finish() {

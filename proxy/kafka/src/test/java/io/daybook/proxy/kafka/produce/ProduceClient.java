@@ -57,15 +57,15 @@ final class ProduceClient implements AutoCloseable {
 
     /** Returns the next response's result for its only partition. */
     PartitionProduceResponse receive() throws IOException {
+        return receiveAll().get(0);
+    }
+
+    /** Returns the next response's results for the partitions of its only topic. */
+    List<PartitionProduceResponse> receiveAll() throws IOException {
         DataInputStream input = new DataInputStream(socket.getInputStream());
         ByteBuffer frame = ByteBuffer.wrap(input.readNBytes(input.readInt()));
         ProduceResponse response = (ProduceResponse) AbstractResponse.parseResponse(frame, unanswered.remove());
-        return response.data()
-                .responses()
-                .iterator()
-                .next()
-                .partitionResponses()
-                .get(0);
+        return response.data().responses().iterator().next().partitionResponses();
     }
 
     PartitionProduceResponse call(ProduceRequestData request) throws IOException {
