@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class DevProcessTest {
     @Test
+    @Tag("cli")
     void recordsFromHttpAndTheCommandLineSurviveARestart(@TempDir Path directory) throws Exception {
         Path data = directory.resolve("data");
         try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {

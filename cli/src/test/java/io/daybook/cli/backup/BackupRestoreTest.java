@@ -242,6 +242,7 @@ class BackupRestoreTest {
     }
 
     @Test
+    @Tag("cli")
     void resumesAnInterruptedLoadAndKeepsClientsOutUntilThen() throws Exception {
         startZooKeeper("first");
         Path credentials = Files.writeString(directory.resolve("credentials"), "daybook:secret");

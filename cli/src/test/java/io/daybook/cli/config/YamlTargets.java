@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 
@@ -65,8 +66,14 @@ public final class YamlTargets implements Targets {
                         .allocatingUpTo(8 << 20));
     }
 
+    /** Creates the file anew, because ext4 writes a truncated file to the disk when it is closed. */
+    private Path write(byte[] input) throws IOException {
+        Files.delete(file);
+        return Files.write(file, input, StandardOpenOption.CREATE_NEW);
+    }
+
     private void read(byte[] input) throws IOException {
-        Files.write(file, input);
+        write(input);
         ConfigTree.Builder builder = ConfigTree.builder("f.yaml");
         YamlFile.read(file, TextFile.text(file, TextFile.bytes(file)), builder);
         ConfigTree tree = builder.build();
@@ -75,7 +82,7 @@ public final class YamlTargets implements Targets {
     }
 
     private void readStock(byte[] input) throws IOException {
-        ConfigTree tree = ConfigFile.open(Files.write(file, input), Map.of()).tree();
+        ConfigTree tree = ConfigFile.open(write(input), Map.of()).tree();
         ConfigFile.settings(tree);
         tree.check();
     }

@@ -68,6 +68,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -579,6 +580,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("soak")
     void restoresMoreSegmentsThanOneWriteHolds() {
         cluster.proxies().forEach(proxy -> proxy.node().kill());
         world.await(namespace.create("s", PLAIN.withReplication(new Replication(1, 1, 1))));

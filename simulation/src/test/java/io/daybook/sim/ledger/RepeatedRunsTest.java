@@ -41,6 +41,7 @@ final class RepeatedRunsTest {
     }
 
     @Test
+    @Tag("soak")
     void hashesAreTheSameWithOtherIdentityHashCodes() throws Exception {
         assertSameInAnotherJvm("-XX:hashCode=2", "-XX:TieredStopAtLevel=1");
     }
