@@ -43,6 +43,9 @@ public interface AppendEffects<T> {
         return false;
     }
 
+    /** Reports that a bookie has refused an add as too busy. The add is not repeated once the entry is confirmed. */
+    default void addRefused() {}
+
     /** Reports that {@code bookie} failed, so that other writers can avoid it. */
     void bookieFailed(BookieId bookie, String why);
 

@@ -187,6 +187,11 @@ public final class AppendProtocol<T> {
         return mode == Mode.DEAD && copies.settled();
     }
 
+    /** Counts the replicas of confirmed entries that a busy bookie has refused as missing. */
+    void markRefusedCopiesMissing() {
+        window.settleRefused(~change.failed());
+    }
+
     /** Stops waiting for in-flight adds of confirmed entries, and counts their replicas as missing. */
     void markInFlightCopiesMissing() {
         copies.markInFlightMissing();
@@ -546,6 +551,7 @@ public final class AppendProtocol<T> {
     }
 
     private void onBusy(int slot, long entry) {
+        effects.addRefused();
         if (!window.pending(entry) || change.failed(slot)) {
             return;
         }

@@ -271,6 +271,16 @@ public final class AppendWindow<T> {
         }
     }
 
+    /** Settles as {@link #settle} does, but only the replicas whose add is no longer in flight. */
+    void settleRefused(long slots) {
+        for (long entry = firstTracked; entry < first; entry++) {
+            int index = ((int) entry & mask) * MASKS_PER_ENTRY;
+            long refused = missing(entry) & slots & ~slotMasks[index + IN_FLIGHT];
+            report(entry, refused, 0);
+            slotMasks[index + ACKS] |= refused;
+        }
+    }
+
     private void evict(long entry, long stillInFlight) {
         report(entry, missing(entry), stillInFlight);
         firstTracked++;

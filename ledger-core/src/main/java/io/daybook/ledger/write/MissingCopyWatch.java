@@ -8,10 +8,10 @@ import java.util.function.Consumer;
  * Makes the replicas that a writer knows to be missing available for repair while the ledger is still open (R46h).
  *
  * <p>Repair copies only the entries of sealed fragments, that is, fragments other than the last. Replacing a failed
- * bookie starts a new fragment, and so seals the previous one. But if a failed bookie gets its slot back, no new
+ * bookie starts a new fragment, and so seals the previous one. But if a failed bookie gets its slot back, or was merely busy, no new
  * fragment starts, and its missing replicas would not be repaired until the ledger is closed.
  *
- * <p>After a bookie failure, this class therefore runs a periodic check that seals the fragment if necessary and stores
+ * <p>After a failure or a refusal, this class therefore runs a periodic check that seals the fragment if necessary and stores
  * the repair hints. The checks stop when all hints are stored and no further replica can go missing.
  *
  * <p>Thread safety: confined to the writer's loop.
@@ -34,7 +34,7 @@ final class MissingCopyWatch {
         this.events = events;
     }
 
-    /** Starts the checks, unless they are running. Call it when a bookie has failed. */
+    /** Starts the checks, unless they are running. Call it when a bookie has failed, or has refused an add. */
     void start() {
         if (!scheduled) {
             scheduled = true;
@@ -47,6 +47,7 @@ final class MissingCopyWatch {
         if (protocol.mode() == AppendProtocol.Mode.DEAD) {
             return;
         }
+        protocol.markRefusedCopiesMissing();
         boolean seal = protocol.lastFragmentIsRepairable();
         if (seal) {
             protocol.sealFragment();

@@ -654,6 +654,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
+    public void addRefused() {
+        missingCopies.start();
+    }
+
+    @Override
     public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
         clientLoop.quarantine().add(bookie, why);
