@@ -374,6 +374,11 @@ public final class AppendProtocol<T> {
         }
     }
 
+    /** Returns whether less than half of the allowed ensemble changes are used. The other half is kept for bookie failures. */
+    boolean hasSpareChanges() {
+        return 2 * changes < changesMax;
+    }
+
     /** Returns whether no entry of the last fragment has been confirmed. */
     boolean lastFragmentEmpty() {
         return lastAddConfirmed < ledgerState.lastFragmentFrom();

@@ -83,6 +83,14 @@ final class MetadataUpdater {
         });
     }
 
+    /** Runs {@code step} as an event of the writer if the store responds to a read now, and {@code otherwise} if not. */
+    void ifStoreResponds(Runnable step, Runnable otherwise) {
+        Futures.whenDone(
+                clientLoop.metadata().readLinearizable(ledger, loop),
+                loop,
+                (found, failure) -> event.accept(failure == null ? step : otherwise));
+    }
+
     /** Returns whether the request failed because the store is unreachable, which means that nothing was written. */
     private static boolean isUnavailable(@Nullable Throwable failure) {
         return failure != null && failure.getCause() instanceof MetaException cause && cause.kind() == Kind.UNAVAILABLE;

@@ -24,22 +24,36 @@ final class MissingCopyWatch {
     private final AppendProtocol<?> protocol;
     private final HintRecorder hints;
     private final Consumer<Runnable> events;
+    private final MetadataUpdater metadata;
     private boolean scheduled;
+    private boolean refused;
 
     /** Creates an inactive watch. {@code events} runs a step as an event of the writer. */
-    MissingCopyWatch(Loop loop, AppendProtocol<?> protocol, HintRecorder hints, Consumer<Runnable> events) {
+    MissingCopyWatch(
+            Loop loop,
+            AppendProtocol<?> protocol,
+            HintRecorder hints,
+            MetadataUpdater metadata,
+            Consumer<Runnable> events) {
         this.loop = loop;
         this.protocol = protocol;
         this.hints = hints;
+        this.metadata = metadata;
         this.events = events;
     }
 
-    /** Starts the checks, unless they are running. Call it when a bookie has failed, or has refused an add. */
+    /** Starts the checks, unless they are running. Call it when a bookie has failed. */
     void start() {
         if (!scheduled) {
             scheduled = true;
             loop.schedule(INTERVAL.toNanos(), () -> events.accept(this::check));
         }
+    }
+
+    /** Starts the checks because a busy bookie has refused an add. */
+    void onRefused() {
+        refused = true;
+        start();
     }
 
     private void check() {
@@ -48,16 +62,36 @@ final class MissingCopyWatch {
             return;
         }
         protocol.markRefusedCopiesMissing();
-        boolean seal = protocol.lastFragmentIsRepairable();
-        if (seal) {
+        if (protocol.lastFragmentIsRepairable() && protocol.hasSpareChanges()) {
+            scheduled = true;
+            // No entry is confirmed while the metadata is being written, so an attempt during an outage would stall the
+            // writer.
+            metadata.ifStoreResponds(this::seal, () -> finishCheck(true));
+        } else {
+            finishCheck(false);
+        }
+    }
+
+    private void seal() {
+        if (protocol.lastFragmentIsRepairable()) {
             protocol.sealFragment();
+        }
+        finishCheck(true);
+    }
+
+    private void finishCheck(boolean repeat) {
+        scheduled = false;
+        if (protocol.mode() == AppendProtocol.Mode.DEAD) {
+            return;
         }
         boolean stored = hints.isStored(protocol.repairHints());
         if (!stored) {
             hints.record(protocol.repairHints());
         }
-        if (seal || !stored || protocol.mayMissMoreCopies()) {
+        // An entry that was refused recently may still have been pending at this check.
+        if (repeat || refused || !stored || protocol.mayMissMoreCopies()) {
             start();
         }
+        refused = false;
     }
 }

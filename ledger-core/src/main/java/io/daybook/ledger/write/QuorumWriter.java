@@ -133,8 +133,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.lacBroadcast = new LacBroadcast(ledger, protocol, digest, masterKey, clientLoop);
         this.announcer = new LacAnnouncer(loop, clientLoop.lacRateLimiter(), lacBroadcast::send);
         this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
-        this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
         this.metadataUpdater = new MetadataUpdater(ledger, protocol, clientLoop, this::event);
+        this.missingCopies = new MissingCopyWatch(loop, protocol, hints, metadataUpdater, this::event);
         this.members = new MemberWatch(loop, protocol, clientLoop::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
@@ -655,7 +655,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public void addRefused() {
-        missingCopies.start();
+        missingCopies.onRefused();
     }
 
     @Override

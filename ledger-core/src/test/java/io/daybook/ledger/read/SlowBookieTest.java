@@ -13,9 +13,12 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.ClientWorld;
+import io.daybook.ledger.client.FakeBookies;
+import io.daybook.ledger.protocol.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -65,6 +68,60 @@ final class SlowBookieTest {
             }
         }
         return missing;
+    }
+
+    private static void appendWhileBusy(ClientWorld cluster, LedgerWriter writer) {
+        FakeBookies.Fake busy =
+                cluster.bookies.fake(writer.metadata().lastFragment().bookies().get(0));
+        busy.addStatus = Status.BUSY;
+        cluster.world.await(writer.append(payload("refused")));
+        cluster.world.runFor(Duration.ofMillis(100));
+        busy.addStatus = Status.OK;
+        cluster.world.await(writer.append(payload("stored")));
+        cluster.world.runFor(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void offersTheCopiesThatABusyBookieRefusedForRepairButKeepsChangesForFailures() {
+        ClientWorld cluster = new ClientWorld(3, 4);
+        LedgerClient client = client(cluster);
+        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
+        BookieId busy = writer.metadata().lastFragment().bookies().get(0);
+
+        appendWhileBusy(cluster, writer);
+        assertThat(writer.metadata().fragments()).hasSize(2);
+        assertThat(cluster.world.await(client.repairHints(writer.ledger())))
+                .containsExactly(new RepairHint(0, 0, busy, 0, 0));
+
+        for (int i = 0; i < 40; i++) {
+            appendWhileBusy(cluster, writer);
+        }
+        assertThat(writer.metadata().fragments()).hasSize(17);
+        cluster.world.await(writer.close());
+        client.close();
+        cluster.world.runFor(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void confirmsAppendsDuringAMetadataOutageAfterABookieWasBusy() {
+        ClientWorld cluster = new ClientWorld(3, 4);
+        LedgerClient client = client(cluster);
+        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
+        cluster.world.metadata().outage(true);
+        appendWhileBusy(cluster, writer);
+
+        for (int second = 0; second < 120; second++) {
+            CompletableFuture<Long> append = writer.append(payload("x"));
+            cluster.world.runFor(Duration.ofSeconds(1));
+            assertThat(append).isCompleted();
+        }
+
+        cluster.world.metadata().outage(false);
+        cluster.world.runFor(Duration.ofMinutes(2));
+        assertThat(writer.metadata().fragments()).hasSize(2);
+        cluster.world.await(writer.close());
+        client.close();
+        cluster.world.runFor(Duration.ofMinutes(1));
     }
 
     @Test
