@@ -28,6 +28,10 @@ final class MissingCopyWatch {
     private boolean scheduled;
     private boolean refused;
 
+    // Refusals are common under load, so the seals that they cause must not stall the writer or use up its ensemble
+    // changes.
+    private boolean everRefused;
+
     /** Creates an inactive watch. {@code events} runs a step as an event of the writer. */
     MissingCopyWatch(
             Loop loop,
@@ -53,6 +57,7 @@ final class MissingCopyWatch {
     /** Starts the checks because a busy bookie has refused an add. */
     void onRefused() {
         refused = true;
+        everRefused = true;
         start();
     }
 
@@ -62,7 +67,10 @@ final class MissingCopyWatch {
             return;
         }
         protocol.markRefusedCopiesMissing();
-        if (protocol.lastFragmentIsRepairable() && protocol.hasSpareChanges()) {
+        boolean repairable = protocol.lastFragmentIsRepairable();
+        if (repairable && !everRefused) {
+            seal();
+        } else if (repairable && protocol.hasSpareChanges()) {
             scheduled = true;
             // No entry is confirmed while the metadata is being written, so an attempt during an outage would stall the
             // writer.

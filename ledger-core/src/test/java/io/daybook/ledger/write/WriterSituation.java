@@ -173,6 +173,7 @@ public final class WriterSituation implements StateMachine.Driven {
         });
         m.event("fragment sealed", "sealFragment()", s -> s.writer.sealFragment());
         m.event("copies given up", "markInFlightCopiesMissing()", s -> s.writer.markInFlightCopiesMissing());
+        m.event("refusals counted", "markRefusedCopiesMissing()", s -> s.writer.markRefusedCopiesMissing());
     }
 
     private static void metadata(StateMachine<WriterSituation> m) {
