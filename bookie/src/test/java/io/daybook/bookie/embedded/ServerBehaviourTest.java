@@ -69,7 +69,8 @@ final class ServerBehaviourTest {
     static void start() throws IOException {
         Path rules = Files.writeString(directory.resolve("rules"), "user/test read");
         SecurityConfig authenticating = new SecurityConfig(TlsSettings.OFF, rules, TwoStepProvider.NAME, false);
-        TlsConfig files = new TestAuthority(directory, "authority").peer("bookie/b3");
+        // The certificate determines the id, which must not be one that the other bookies can choose.
+        TlsConfig files = new TestAuthority(directory, "authority").peer("bookie/upgrading");
         SecurityConfig upgrading = new SecurityConfig(new TlsSettings(TlsMode.COMPATIBLE, files), null, null, false);
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(4).tuned(config -> {
             String home = config.journal().directory().toString();
