@@ -50,6 +50,7 @@ final class RestoreDetector {
     private boolean handlingRestore;
 
     private boolean detected;
+    private boolean identityVerified;
 
     /**
      * The highest ledger id that the second-to-last heartbeat contained. The last heartbeat cannot show which ledgers
@@ -113,8 +114,16 @@ final class RestoreDetector {
                         return verify();
                     }
                     handlingRestore = false;
-                    return loop.completed(null);
+                    return identityVerified ? loop.completed(null) : verifyIdentity();
                 });
+    }
+
+    /**
+     * A restore between the start of the bookie and its first heartbeat removes no heartbeat, but it undoes the changes
+     * that the start has made to the identity.
+     */
+    private Promise<Void> verifyIdentity() {
+        return identity.restore(context).thenRun(() -> identityVerified = true);
     }
 
     /** Returns whether a restore was detected since the previous call of this method. */

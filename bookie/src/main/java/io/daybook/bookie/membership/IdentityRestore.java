@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
  * Writes a bookie's cookie and identity back to metadata that was restored from a backup. This is needed if the bookie
  * joined, rejoined or got another directory after the backup was taken.
  *
- * <p>Nothing is written unless the heartbeat proves a restore. The identity is rebuilt only from the directories with
- * the newest generation, so the {@link IdentityCheck} that follows still detects an empty directory or an old copy.
+ * <p>Before the {@link IdentityCheck}, nothing is written unless the heartbeat proves a restore. The identity is
+ * rebuilt only from the directories with the newest generation, so the check still detects an empty directory or an old
+ * copy.
  *
  * <p>Thread safety: confined to its loop.
  */

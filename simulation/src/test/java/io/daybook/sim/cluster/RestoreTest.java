@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -114,6 +115,34 @@ class RestoreTest {
         writeSegment(200, 201);
         resumeCollection();
         checkRecords(head, 201);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void restartsABookieThatWasRejoiningWhenTheMetadataWasLost(Source source) {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 20);
+        ClusterBookie bookie = cluster.bookies().get(0);
+        bookie.wipe();
+        Runnable loss = backUp(source);
+        bookie.node().disk().latency(Duration.ofMillis(500), Duration.ofMillis(500));
+        bookie.node().restart();
+        runUntil(() -> incarnation(bookie) == 2);
+        // The bookie waits for its disk, and has written no heartbeat whose absence would reveal the restore.
+        world.runFor(Duration.ofMillis(400));
+        bookie.node().pause(Duration.ofSeconds(20));
+        bookie.node().disk().latency(Duration.ofNanos(10_000), Duration.ofMillis(1));
+
+        loss.run();
+        reconcile();
+        bookie.node().kill();
+        bookie.node().restart();
+        world.runFor(Duration.ofSeconds(30));
+
+        assertThat(incarnation(bookie)).isEqualTo(2);
+        assertThat(world.metadata().children(cluster.layout().root() + "/available"))
+                .contains(bookie.id().value());
+        checkRecords(0, 20);
     }
 
     @Test
@@ -894,6 +923,11 @@ class RestoreTest {
         return world.await(world.await(namespace.open("s"))
                         .openCursor(name, CursorOptions.DEFAULT.withStart(StartPosition.tail())))
                 .offset();
+    }
+
+    private long incarnation(ClusterBookie bookie) {
+        MetaStore.Node node = world.metadata().node(BookieIdentity.path(cluster.layout(), bookie.id()));
+        return BookieIdentity.decode(Objects.requireNonNull(node).data()).incarnation();
     }
 
     private boolean isStored(long ledger) {
