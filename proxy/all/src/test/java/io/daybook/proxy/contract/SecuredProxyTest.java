@@ -1,5 +1,11 @@
 package io.daybook.proxy.contract;
 
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.io.UncheckedIOException;
 import static io.daybook.proxy.contract.ClientContract.assertThatFailureOf;
 import static io.daybook.proxy.contract.ClientContract.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -90,6 +96,38 @@ class SecuredProxyTest {
         Files.move(next, tokenFile, StandardCopyOption.ATOMIC_MOVE);
     }
 
+    /** Keeps replacing the token with one that expires in a few seconds, until it is stopped. */
+    private final class ShortTokens implements AutoCloseable {
+        private final ScheduledExecutorService renewer = Executors.newSingleThreadScheduledExecutor();
+        private final Future<?> renewals;
+
+        ShortTokens() {
+            renew();
+            renewals = renewer.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
+        }
+
+        private void renew() {
+            try {
+                writeToken("alice", Instant.now().plusSeconds(10));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        void stop() throws InterruptedException, ExecutionException {
+            renewer.shutdown();
+            assertThat(renewer.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+            if (!renewals.isCancelled()) {
+                renewals.get();
+            }
+        }
+
+        @Override
+        public void close() {
+            renewer.shutdown();
+        }
+    }
+
     private Map<String, String> settings() {
         return new HashMap<>(Map.of(
                 "client.proxy.token-file", tokenFile.toString(),
@@ -133,14 +171,15 @@ class SecuredProxyTest {
 
     @Test
     @Tag("process")
-    void keepsWritersReadersAndCursorsOpenAcrossLateTokenRenewal() throws IOException {
+    void keepsWritersReadersAndCursorsOpenAcrossLateTokenRenewal() throws Exception {
         connectAsAlice(ClientKind.uriOf(url)).close();
-        writeToken("alice", Instant.now().plusSeconds(5));
-        try (Daybook daybook = Daybook.connect(ClientKind.uriOf(url), settings());
-                Daybook observer = new SecuredProxyTest().connectAsAlice(ClientKind.uriOf(url));
+        try (Daybook observer = new SecuredProxyTest().connectAsAlice(ClientKind.uriOf(url));
+                ShortTokens tokens = new ShortTokens();
+                Daybook daybook = Daybook.connect(ClientKind.uriOf(url), settings());
                 LogWriter writer = daybook.openWriter(name);
                 LogReader reader = daybook.openReader(name, "c")) {
             writer.append("before");
+            tokens.stop();
             Awaiting.until(
                     "the sessions end with the token",
                     () -> holder(observer, name).isEmpty());
