@@ -8,8 +8,8 @@ import java.util.function.Consumer;
  * Makes the replicas that a writer knows to be missing available for repair while the ledger is still open (R46h).
  *
  * <p>Repair copies only the entries of sealed fragments, that is, fragments other than the last. Replacing a failed
- * bookie starts a new fragment, and so seals the previous one. But if a failed bookie gets its slot back, or was merely busy, no new
- * fragment starts, and its missing replicas would not be repaired until the ledger is closed.
+ * bookie starts a new fragment, and so seals the previous one. But if a failed bookie gets its slot back, or was
+ * merely busy, no new fragment starts, and its missing replicas would not be repaired until the ledger is closed.
  *
  * <p>After a failure or a refusal, this class therefore runs a periodic check that seals the fragment if necessary and stores
  * the repair hints. The checks stop when all hints are stored and no further replica can go missing.
@@ -31,6 +31,7 @@ final class MissingCopyWatch {
     // Refusals are common under load, so the seals that they cause must not stall the writer or use up its ensemble
     // changes.
     private boolean everRefused;
+    private boolean failedSinceSeal;
 
     /** Creates an inactive watch. {@code events} runs a step as an event of the writer. */
     MissingCopyWatch(
@@ -46,12 +47,18 @@ final class MissingCopyWatch {
         this.events = events;
     }
 
-    /** Starts the checks, unless they are running. Call it when a bookie has failed. */
+    /** Starts the checks, unless they are running. */
     void start() {
         if (!scheduled) {
             scheduled = true;
             loop.schedule(INTERVAL.toNanos(), () -> events.accept(this::check));
         }
+    }
+
+    /** Starts the checks because a bookie has failed. */
+    void onFailed() {
+        failedSinceSeal = true;
+        start();
     }
 
     /** Starts the checks because a busy bookie has refused an add. */
@@ -70,7 +77,7 @@ final class MissingCopyWatch {
         boolean repairable = protocol.lastFragmentIsRepairable();
         if (repairable && !everRefused) {
             seal();
-        } else if (repairable && protocol.hasSpareChanges()) {
+        } else if (repairable && (failedSinceSeal || protocol.hasSpareChanges())) {
             scheduled = true;
             // No entry is confirmed while the metadata is being written, so an attempt during an outage would stall the
             // writer.
@@ -83,6 +90,7 @@ final class MissingCopyWatch {
     private void seal() {
         if (protocol.lastFragmentIsRepairable()) {
             protocol.sealFragment();
+ failedSinceSeal = false;
         }
         finishCheck(true);
     }
