@@ -1,5 +1,6 @@
 package io.daybook.bookie.membership;
 
+import io.daybook.ledger.metadata.identity.BookieAddresses;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
@@ -91,9 +92,17 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
         return new IdentityUpdate(this, context).begin();
     }
 
-    /** Writes this identity back to metadata that was restored from a backup, unless the metadata is up to date. */
+    /**
+     * Writes this identity and the bookie's address back to metadata that was restored from a backup, unless the
+     * metadata is up to date.
+     */
     public Promise<Void> restore(Context context) {
-        return new IdentityRestore(bookie, directories, context).restore(incarnation);
+        HostPort address = context.address();
+        return new IdentityRestore(bookie, directories, context)
+                .restoreRunning(incarnation)
+                .thenCompose(restored -> address == null
+                        ? context.loop().completed(null)
+                        : new BookieAddresses(context.store(), context.cluster()).publish(bookie, address, context.loop()));
     }
 
     /** Durably increments the incarnation, first in each directory and then in the metadata store. */

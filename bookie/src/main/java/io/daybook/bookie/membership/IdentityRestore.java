@@ -42,7 +42,7 @@ final class IdentityRestore {
     private final IdentityNodes nodes;
     private final Loop loop;
 
-    private record Directory(Cookie cookie, BookieIdentity identity) {}
+    private record Directory(String name, Cookie cookie, BookieIdentity identity) {}
 
     IdentityRestore(BookieId bookie, Layout layout, Identity.Context context) {
         this.bookie = bookie;
@@ -75,23 +75,54 @@ final class IdentityRestore {
     }
 
     /**
-     * Writes the identity back if it is missing or outdated in the metadata store.
+     * Writes the identity of a bookie that has not yet checked its directories, if it is missing or outdated.
      *
      * @param incarnation the incarnation that the metadata store had before the restore. The incarnation in the
      *     directories cannot be used, because it is higher while a loss of data is being handled.
      */
-    Promise<Void> restore(long incarnation) {
-        return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop)
-                .thenCompose(found -> {
-                    List<Directory> ownDirectories = ownDirectories(found);
-                    return ownDirectories.isEmpty()
-                            ? loop.completed(null)
-                            : nodes.read()
-                                    .thenCompose(known -> write(
-                                            known,
-                                            ownDirectories.get(0).cookie(),
-                                            rebuild(ownDirectories, incarnation)));
-                });
+    private Promise<Void> restore(long incarnation) {
+        return readOwnDirectories().thenCompose(own -> own.isEmpty()
+                ? loop.completed(null)
+                : nodes.read().thenCompose(known -> write(known, own.get(0).cookie(), rebuild(own, incarnation))));
+    }
+
+    /**
+     * Writes the identity of a running bookie, if the metadata store lacks its incarnation or one of its directories.
+     * The directories have passed the {@link IdentityCheck}, so one with a lower generation has only missed renewals.
+     */
+    Promise<Void> restoreRunning(long incarnation) {
+        return readOwnDirectories().thenCompose(own -> nodes.read().thenCompose(known -> {
+            if (own.isEmpty() || isCurrent(known, own, incarnation)) {
+                return loop.completed(null);
+            }
+            SortedMap<String, String> ids = new TreeMap<>();
+            own.forEach(directory -> ids.put(directory.name(), directory.identity().directoryId()));
+            layout.all().forEach(path -> markIfMissing(DirectoryFiles.name(path), ids));
+            long generation = own.get(own.size() - 1).identity().generation();
+            return write(
+                    known,
+                    IdentityCheck.cookie(bookie, layout, context.cluster()),
+                    new BookieIdentity(bookie, context.cluster().instanceId(), incarnation, generation, ids, true));
+        }));
+    }
+
+    private static boolean isCurrent(Stored known, List<Directory> own, long incarnation) {
+        if (known.identity() == null) {
+            return false;
+        }
+        BookieIdentity stored = known.identity().value();
+        return stored.formatted()
+                && stored.incarnation() >= incarnation
+                && own.stream().allMatch(each -> stored.directories().containsValue(each.identity().directoryId()));
+    }
+
+    private Promise<List<Directory>> readOwnDirectories() {
+        return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop).thenApply(this::ownDirectories);
+    }
+
+    /** Gives a missing directory an id that no directory has, so that it counts as lost. */
+    private void markIfMissing(String path, SortedMap<String, String> ids) {
+        ids.computeIfAbsent(path, missing -> ClusterLayout.randomId(context.entropy()));
     }
 
     private Promise<Void> write(Stored known, Cookie cookie, BookieIdentity rebuilt) {
@@ -126,7 +157,7 @@ final class IdentityRestore {
             byte[] identity = contents.identity();
             try {
                 if (cookie != null && identity != null) {
-                    ownDirectories.add(new Directory(Cookie.decode(cookie), BookieIdentity.decode(identity)));
+                    ownDirectories.add(new Directory(DirectoryFiles.name(contents.directory()), Cookie.decode(cookie), BookieIdentity.decode(identity)));
                 }
             } catch (MalformedMetadataException unreadable) {
                 LOG.warn("cannot read the identity of directory {}: {}", contents.directory(), unreadable.getMessage());
@@ -159,8 +190,7 @@ final class IdentityRestore {
         if (!ids.containsKey(String.join(",", cookie.journalDirs()))) {
             paths.addAll(cookie.journalDirs());
         }
-        // A missing directory gets an id that no directory has, so that it counts as lost.
-        paths.forEach(path -> ids.computeIfAbsent(path, missing -> ClusterLayout.randomId(context.entropy())));
+        paths.forEach(path -> markIfMissing(path, ids));
         return new BookieIdentity(bookie, context.cluster().instanceId(), incarnation, generation, ids, true);
     }
 }

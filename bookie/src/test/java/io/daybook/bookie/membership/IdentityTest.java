@@ -1,5 +1,9 @@
 package io.daybook.bookie.membership;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.time.Duration;
+import io.daybook.sim.SimMetadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -299,6 +303,26 @@ final class IdentityTest {
         assertThat(start(BOOKIE, LAYOUT)).isEqualTo(new Identity(BOOKIE, 1, false, LAYOUT));
         renew(LAYOUT);
         assertThat(stored(BOOKIE).generation()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void keepsADirectoryThatHasMissedRenewalsWhenItWritesItsIdentityBack(boolean nodesLost) {
+        SimMetadata.Backup withoutBookie = world.metadata().backup();
+        Identity identity = start(BOOKIE, LAYOUT);
+        BookieIdentity stored = stored(BOOKIE);
+        BookieIdentity ahead = new BookieIdentity(BOOKIE, stored.instanceId(), 1, 5, stored.directories(), true);
+        delete(Layout.identity(LAYOUT.journal()));
+        write(Layout.identity(LAYOUT.journal()), ahead.of("/journal").encode());
+        if (nodesLost) {
+            world.metadata().restore(withoutBookie);
+            world.runFor(Duration.ofSeconds(15));
+        }
+
+        world.await(identity.restore(context(node, loop())));
+
+        assertThat(stored(BOOKIE)).isEqualTo(stored);
+        assertThat(start(BOOKIE, LAYOUT)).isEqualTo(identity);
     }
 
     @Test

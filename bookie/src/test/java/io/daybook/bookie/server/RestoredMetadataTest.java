@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.ledger.metadata.identity.BookieAddresses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -320,6 +321,8 @@ final class RestoredMetadataTest {
 
         assertThat(world.await(new BookieRegistry(admin.metaStore(), cluster).all(loop)))
                 .containsExactly(BOOKIE);
+        assertThat(world.await(new BookieAddresses(admin.metaStore(), cluster).all(loop)))
+                .containsEntry(BOOKIE, server.address());
         node.crash();
         start();
         assertThat(read(lost)).isEqualTo(Status.OK);
