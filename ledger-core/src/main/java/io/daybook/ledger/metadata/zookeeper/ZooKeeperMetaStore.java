@@ -396,10 +396,11 @@ public final class ZooKeeperMetaStore implements MetaStore {
         // Even a response that has already arrived goes through the loop's queue, so that responses stay in order.
         CompletableFuture<CuratorEvent> queued = response.whenCompleteAsync((event, failure) -> {}, loop);
         // This timeout is a safety net. ZooKeeper normally fails a request much earlier, but Curator drops a response
-        // with an unknown result code, and the request would then never complete.
+        // with an unknown result code, and the request would then never complete. On a busy loop, the timer can
+        // overtake a response that is waiting in the queue.
         return Async.withTimeout(loop, session.timeout().multipliedBy(2), operation, queued)
                 .recoverWith(
-                        TimeoutException.class, late -> loop.failed(new KeeperException.OperationTimeoutException()));
+                        TimeoutException.class, late -> response.isDone() ? loop.adopt(queued) : loop.failed(new KeeperException.OperationTimeoutException()));
     }
 
     private boolean isRetryable(Throwable failure, boolean idempotent) {

@@ -1,5 +1,8 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import io.daybook.base.time.Clock;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -134,6 +137,36 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     @Override
     protected <T> T await(CompletionStage<T> stage) {
         return Awaiting.real(stage);
+    }
+
+    @Test
+    void acceptsAResponseThatHasWaitedForABusyLoopBeyondTheTimeout() {
+        AtomicLong nanos = new AtomicLong();
+        Clock clock = new Clock() {
+            @Override
+            public long nanos() {
+                return nanos.get();
+            }
+
+            @Override
+            public long millis() {
+                return 0;
+            }
+        };
+        try (ThreadLoop busy = ThreadLoop.start("db-busy", clock)) {
+            CompletableFuture<String> created = new CompletableFuture<>();
+            busy.execute(() -> {
+                store.create(root(), new byte[0], MetaStore.Mode.PERSISTENT, busy)
+                        .onComplete(created::complete, created::completeExceptionally);
+                // Responses arrive in order.
+                CountDownLatch arrived = new CountDownLatch(1);
+                store.get(root(), loop).onComplete(node -> arrived.countDown(), created::completeExceptionally);
+                Awaiting.until("the response has arrived", () -> arrived.getCount() == 0);
+                nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+            });
+
+            assertThat(Awaiting.real(created)).isEqualTo(root());
+        }
     }
 
     @Test
