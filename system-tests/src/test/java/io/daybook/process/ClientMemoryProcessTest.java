@@ -12,8 +12,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs {@link ManyClientsLoad} with a heap of 256 MiB, and pauses the cluster. */
-@Tag("process")
+/**
+ * Runs {@link ManyClientsLoad} with a heap of 256 MiB, and pauses the cluster. The load saturates the client's loops, so
+ * it needs an idle machine: with a fraction of a core, its readers reach their stall limit.
+ */
+@Tag("benchmark")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ClientMemoryProcessTest {
     private static final int PAUSE_SECONDS = 4;

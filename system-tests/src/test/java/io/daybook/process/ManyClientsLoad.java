@@ -1,8 +1,6 @@
 package io.daybook.process;
 
-import org.awaitility.Awaitility;
-import java.time.Duration;
-
+import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.Namespace;
@@ -31,9 +29,6 @@ final class ManyClientsLoad {
     private static final int CLIENTS = 1_000;
     private static final int BACKLOG_RECORDS = 200_000;
     private static final LogRecord BACKLOG_RECORD = LogRecord.of("a compressible line of a log ".repeat(30));
-
-    // The clients saturate their loops on purpose. On a shared machine, one pass of a loop can take half a minute.
-    private static final Duration HANG_TIMEOUT = Duration.ofMinutes(5);
 
     private final ExecutorService application = Executors.newSingleThreadExecutor();
     private final AtomicLongArray progress = new AtomicLongArray(2 * CLIENTS);
@@ -138,11 +133,9 @@ final class ManyClientsLoad {
                 IntStream.range(0, progress.length()).mapToLong(progress::get).toArray();
         for (int i = 0; i < before.length; i++) {
             int index = i;
-            Awaitility.await("client %d has progressed".formatted(i))
-                    .pollInSameThread()
-                    .pollDelay(Duration.ZERO)
-                    .atMost(HANG_TIMEOUT)
-                    .until(() -> progress.get(index) > before[index]
+            Awaiting.until(
+                    "client %d has progressed".formatted(i),
+                    () -> progress.get(index) > before[index]
                             || (index >= CLIENTS && before[index] == BACKLOG_RECORDS));
         }
     }
