@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Timeouts.</b> One timer is set for the earliest deadline, and all requests are checked when it fires. Most
  * requests complete long before their deadline, so the timer fires about once per timeout period regardless of the
- * request rate. An add gets more time while the bookie keeps responding to earlier adds ({@link AddProgress}).
+ * request rate. An add gets more time while responses to earlier adds or reads keep arriving, and a read while
+ * responses to earlier reads do ({@link ResponseProgress}).
  */
 final class BookieConnection {
     private static final int ABANDONED_MAX = 10_000;
@@ -55,7 +56,7 @@ final class BookieConnection {
      */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(4);
 
-    /** The interval at which overdue adds that may still complete are checked again. */
+    /** The interval at which overdue requests that may still complete are checked again. */
     private static final long RECHECK_INTERVAL_NANOS = 250_000_000;
 
     private final BookieId bookie;
@@ -69,7 +70,8 @@ final class BookieConnection {
     private final ResponseDecoder decoder;
 
     private final ReceiveIdleTimer idleTimer;
-    private final AddProgress addProgress;
+    private final ResponseProgress addProgress;
+private final ResponseProgress readProgress;
     private final PendingTable sent = new PendingTable();
     // Requests that wait for the connection to open or for space in its send queue.
     private final WaitingRequests waiting;
@@ -123,7 +125,8 @@ final class BookieConnection {
         this.metrics = metrics;
         this.decoder = new ResponseDecoder(v3);
         this.idleTimer = new ReceiveIdleTimer(loop);
-        this.addProgress = new AddProgress(loop);
+        this.addProgress = new ResponseProgress(loop);
+this.readProgress = new ResponseProgress(loop);
         this.waiting = new WaitingRequests(v3);
     }
 
@@ -464,6 +467,8 @@ final class BookieConnection {
         }
         if (pending.addBytes() > 0) {
             addProgress.onResponse(pending);
+        } else if (pending.isImmediateRead()) {
+            readProgress.onResponse(pending);
         }
         if (pending.abandoned) {
             if (pending.addBytes() == 0) {
@@ -560,12 +565,18 @@ final class BookieConnection {
         timer = loop.schedule(Math.max(0, deadlineNanos - loop.clock().nanos()), this::expire);
     }
 
+    private boolean mayStillComplete(Pending overdue, long now) {
+        boolean add = overdue.addBytes() > 0;
+        return (add && addProgress.mayStillComplete(overdue, now))
+                || ((add || overdue.isImmediateRead()) && readProgress.mayStillComplete(overdue, now));
+    }
+
     private void expire() {
         timer = null;
         long now = loop.clock().nanos();
         List<Pending> late = new ArrayList<>();
         for (Pending pending : sent.removeIf(
-                p -> !p.abandoned && p.deadlineNanos - now <= 0 && !addProgress.mayStillComplete(p, now))) {
+                p -> !p.abandoned && p.deadlineNanos - now <= 0 && !mayStillComplete(p, now))) {
             late.add(pending);
         }
         metrics.timeouts.add(late.size());

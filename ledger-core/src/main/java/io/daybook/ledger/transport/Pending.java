@@ -34,6 +34,15 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
         deadlineNanos = nowNanos + timeoutNanos;
     }
 
+    long startNanos() {
+        return deadlineNanos - timeoutNanos;
+    }
+
+    /** Returns whether this request reads entries without waiting for new ones. */
+    boolean isImmediateRead() {
+        return false;
+    }
+
     void key(long a, long b) {
         keyA = a;
         keyB = b;

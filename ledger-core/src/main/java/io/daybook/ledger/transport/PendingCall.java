@@ -1,5 +1,6 @@
 package io.daybook.ledger.transport;
 
+import io.daybook.ledger.protocol.Operation;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.protocol.Request;
@@ -31,6 +32,13 @@ final class PendingCall<R extends Response> extends Pending {
     @Override
     void sentOver(int number) {
         connection = number;
+    }
+
+    @Override
+    boolean isImmediateRead() {
+        return request instanceof Request.Read read
+                ? !read.longPoll()
+                : operation == Operation.BATCH_READ || operation == Operation.STRIDED_READ;
     }
 
     @Override

@@ -1,5 +1,8 @@
 package io.daybook.ledger.transport;
 
+import io.daybook.base.exec.Promise;
+import java.util.stream.LongStream;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
@@ -10,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the timeouts of adds, and the accounting of their bytes in flight. */
+/** Tests the timeouts of queued requests, and the accounting of the bytes of adds in flight. */
 final class AddTimesTest extends PoolFixture {
 
     @Test
@@ -60,6 +63,41 @@ final class AddTimesTest extends PoolFixture {
         until(10);
 
         assertThat(reported.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
+    }
+
+    @ParameterizedTest
+    @EnumSource(WireChoice.class)
+    void extendsTimeoutsOfReadsAndAddsWhileEarlierReadsGetResponses(WireChoice wire) {
+        pool = pool(PoolConfig.of(wire));
+        answerOneEvery(300);
+        List<Promise<Response.Read>> reads = LongStream.range(0, 10)
+                .mapToObj(entry -> call(read(entry), Response.Read.class, Duration.ofSeconds(1)))
+                .toList();
+        add(3, 0, Duration.ofSeconds(1));
+
+        until(1);
+
+        assertThat(reads).allMatch(read -> world.await(read).status() == Status.OK);
+        assertThat(reported.ends.get(0).failure()).isNull();
+    }
+
+    @Test
+    void timesOutReadAndAddIfOnlyLaterReadsGetResponses() {
+        bookie.script((conn, request) -> {
+            if (bookie.requests.size() > 2) {
+                ScriptedBookie.send(conn, Response.withStatus(request, Status.OK));
+            }
+        });
+        Promise<Response.Read> lost = call(read(0), Response.Read.class, Duration.ofSeconds(1));
+        add(3, 0, Duration.ofSeconds(1));
+
+        for (int entry = 1; entry <= 22; entry++) {
+            world.await(call(read(entry), Response.Read.class, Duration.ofSeconds(1)));
+            world.runFor(Duration.ofMillis(50));
+        }
+
+        assertThat(lost).isCompletedExceptionally();
+        assertThat(reported.ends).hasSize(1).allMatch(end -> end.failure() != null);
     }
 
     @Test
