@@ -1,6 +1,5 @@
 package io.daybook.bookie.membership;
 
-import io.daybook.ledger.metadata.identity.BookieAddresses;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
@@ -11,6 +10,7 @@ import io.daybook.bookie.BookieException;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.identity.BookieAddresses;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,7 +102,8 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
                 .restoreRunning(incarnation)
                 .thenCompose(restored -> address == null
                         ? context.loop().completed(null)
-                        : new BookieAddresses(context.store(), context.cluster()).publish(bookie, address, context.loop()));
+                        : new BookieAddresses(context.store(), context.cluster())
+                                .publish(bookie, address, context.loop()));
     }
 
     /** Durably increments the incarnation, first in each directory and then in the metadata store. */

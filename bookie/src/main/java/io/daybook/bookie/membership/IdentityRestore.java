@@ -81,9 +81,11 @@ final class IdentityRestore {
      *     directories cannot be used, because it is higher while a loss of data is being handled.
      */
     private Promise<Void> restore(long incarnation) {
-        return readOwnDirectories().thenCompose(own -> own.isEmpty()
-                ? loop.completed(null)
-                : nodes.read().thenCompose(known -> write(known, own.get(0).cookie(), rebuild(own, incarnation))));
+        return readOwnDirectories()
+                .thenCompose(own -> own.isEmpty()
+                        ? loop.completed(null)
+                        : nodes.read()
+                                .thenCompose(known -> write(known, own.get(0).cookie(), rebuild(own, incarnation))));
     }
 
     /**
@@ -91,19 +93,22 @@ final class IdentityRestore {
      * The directories have passed the {@link IdentityCheck}, so one with a lower generation has only missed renewals.
      */
     Promise<Void> restoreRunning(long incarnation) {
-        return readOwnDirectories().thenCompose(own -> nodes.read().thenCompose(known -> {
-            if (own.isEmpty() || isCurrent(known, own, incarnation)) {
-                return loop.completed(null);
-            }
-            SortedMap<String, String> ids = new TreeMap<>();
-            own.forEach(directory -> ids.put(directory.name(), directory.identity().directoryId()));
-            layout.all().forEach(path -> markIfMissing(DirectoryFiles.name(path), ids));
-            long generation = own.get(own.size() - 1).identity().generation();
-            return write(
-                    known,
-                    IdentityCheck.cookie(bookie, layout, context.cluster()),
-                    new BookieIdentity(bookie, context.cluster().instanceId(), incarnation, generation, ids, true));
-        }));
+        return readOwnDirectories()
+                .thenCompose(own -> nodes.read().thenCompose(known -> {
+                    if (own.isEmpty() || isCurrent(known, own, incarnation)) {
+                        return loop.completed(null);
+                    }
+                    SortedMap<String, String> ids = new TreeMap<>();
+                    own.forEach(directory ->
+                            ids.put(directory.name(), directory.identity().directoryId()));
+                    layout.all().forEach(path -> markIfMissing(DirectoryFiles.name(path), ids));
+                    long generation = own.get(own.size() - 1).identity().generation();
+                    return write(
+                            known,
+                            IdentityCheck.cookie(bookie, layout, context.cluster()),
+                            new BookieIdentity(
+                                    bookie, context.cluster().instanceId(), incarnation, generation, ids, true));
+                }));
     }
 
     private static boolean isCurrent(Stored known, List<Directory> own, long incarnation) {
@@ -113,11 +118,14 @@ final class IdentityRestore {
         BookieIdentity stored = known.identity().value();
         return stored.formatted()
                 && stored.incarnation() >= incarnation
-                && own.stream().allMatch(each -> stored.directories().containsValue(each.identity().directoryId()));
+                && own.stream()
+                        .allMatch(each -> stored.directories()
+                                .containsValue(each.identity().directoryId()));
     }
 
     private Promise<List<Directory>> readOwnDirectories() {
-        return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop).thenApply(this::ownDirectories);
+        return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop)
+                .thenApply(this::ownDirectories);
     }
 
     /** Gives a missing directory an id that no directory has, so that it counts as lost. */
@@ -157,7 +165,10 @@ final class IdentityRestore {
             byte[] identity = contents.identity();
             try {
                 if (cookie != null && identity != null) {
-                    ownDirectories.add(new Directory(DirectoryFiles.name(contents.directory()), Cookie.decode(cookie), BookieIdentity.decode(identity)));
+                    ownDirectories.add(new Directory(
+                            DirectoryFiles.name(contents.directory()),
+                            Cookie.decode(cookie),
+                            BookieIdentity.decode(identity)));
                 }
             } catch (MalformedMetadataException unreadable) {
                 LOG.warn("cannot read the identity of directory {}: {}", contents.directory(), unreadable.getMessage());

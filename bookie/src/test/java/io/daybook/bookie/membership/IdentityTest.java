@@ -1,9 +1,5 @@
 package io.daybook.bookie.membership;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.time.Duration;
-import io.daybook.sim.SimMetadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,14 +18,18 @@ import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.sim.RegressionCheck;
 import io.daybook.sim.SimDisk.CrashOutcome;
 import io.daybook.sim.SimFaults;
+import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimMode;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class IdentityTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");

@@ -1,6 +1,5 @@
 package io.daybook.bookie.server;
 
-import io.daybook.ledger.metadata.identity.BookieAddresses;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +23,7 @@ import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.BookieAddresses;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.protocol.Request;

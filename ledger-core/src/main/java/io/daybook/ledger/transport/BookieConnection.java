@@ -71,7 +71,7 @@ final class BookieConnection {
 
     private final ReceiveIdleTimer idleTimer;
     private final ResponseProgress addProgress;
-private final ResponseProgress readProgress;
+    private final ResponseProgress readProgress;
     private final PendingTable sent = new PendingTable();
     // Requests that wait for the connection to open or for space in its send queue.
     private final WaitingRequests waiting;
@@ -126,7 +126,7 @@ private final ResponseProgress readProgress;
         this.decoder = new ResponseDecoder(v3);
         this.idleTimer = new ReceiveIdleTimer(loop);
         this.addProgress = new ResponseProgress(loop);
-this.readProgress = new ResponseProgress(loop);
+        this.readProgress = new ResponseProgress(loop);
         this.waiting = new WaitingRequests(v3);
     }
 
@@ -575,8 +575,8 @@ this.readProgress = new ResponseProgress(loop);
         timer = null;
         long now = loop.clock().nanos();
         List<Pending> late = new ArrayList<>();
-        for (Pending pending : sent.removeIf(
-                p -> !p.abandoned && p.deadlineNanos - now <= 0 && !mayStillComplete(p, now))) {
+        for (Pending pending :
+                sent.removeIf(p -> !p.abandoned && p.deadlineNanos - now <= 0 && !mayStillComplete(p, now))) {
             late.add(pending);
         }
         metrics.timeouts.add(late.size());

@@ -1,8 +1,8 @@
 package io.daybook.ledger.transport;
 
-import io.daybook.ledger.protocol.Operation;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.protocol.Operation;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;

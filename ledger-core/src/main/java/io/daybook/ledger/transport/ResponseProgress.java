@@ -17,7 +17,7 @@ final class ResponseProgress {
     ResponseProgress(Loop loop) {
         this.idleTimer = new ReceiveIdleTimer(loop);
         this.latestStartNanos = loop.clock().nanos();
-idleTimer.restart();
+        idleTimer.restart();
     }
 
     /** Records a response to {@code request}. */

@@ -90,7 +90,7 @@ final class MissingCopyWatch {
     private void seal() {
         if (protocol.lastFragmentIsRepairable()) {
             protocol.sealFragment();
- failedSinceSeal = false;
+            failedSinceSeal = false;
         }
         finishCheck(true);
     }

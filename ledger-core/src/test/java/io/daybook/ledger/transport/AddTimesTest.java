@@ -1,14 +1,14 @@
 package io.daybook.ledger.transport;
 
-import io.daybook.base.exec.Promise;
-import java.util.stream.LongStream;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Promise;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

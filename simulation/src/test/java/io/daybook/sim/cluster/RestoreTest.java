@@ -1,6 +1,5 @@
 package io.daybook.sim.cluster;
 
-import io.daybook.ledger.metadata.identity.BookieIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,6 +22,7 @@ import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceLayout;

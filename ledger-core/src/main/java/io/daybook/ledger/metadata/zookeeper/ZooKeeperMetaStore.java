@@ -400,7 +400,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
         // overtake a response that is waiting in the queue.
         return Async.withTimeout(loop, session.timeout().multipliedBy(2), operation, queued)
                 .recoverWith(
-                        TimeoutException.class, late -> response.isDone() ? loop.adopt(queued) : loop.failed(new KeeperException.OperationTimeoutException()));
+                        TimeoutException.class,
+                        late -> response.isDone()
+                                ? loop.adopt(queued)
+                                : loop.failed(new KeeperException.OperationTimeoutException()));
     }
 
     private boolean isRetryable(Throwable failure, boolean idempotent) {

@@ -1,8 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import io.daybook.base.time.Clock;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicLong;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +12,7 @@ import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStoreContract;
 import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
@@ -39,6 +37,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
