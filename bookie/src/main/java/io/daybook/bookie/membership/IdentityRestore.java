@@ -111,13 +111,13 @@ final class IdentityRestore {
                 }));
     }
 
-    private static boolean isCurrent(Stored known, List<Directory> own, long incarnation) {
+    private boolean isCurrent(Stored known, List<Directory> own, long incarnation) {
         if (known.identity() == null) {
             return false;
         }
         BookieIdentity stored = known.identity().value();
         return stored.formatted()
-                && stored.incarnation() >= incarnation
+                && stored.incarnation() >= incarnation && stored.directories().size() >= layout.all().size()
                 && own.stream()
                         .allMatch(each -> stored.directories()
                                 .containsValue(each.identity().directoryId()));

@@ -326,6 +326,22 @@ final class IdentityTest {
     }
 
     @Test
+    void detectsTheLossOfADirectoryThatTheRestoredMetadataDoesNotList() {
+        start(BOOKIE, LAYOUT);
+        SimMetadata.Backup before = world.metadata().backup();
+        Path added = Path.of("/added");
+        Layout larger = Layout.of(List.of(LAYOUT.journal()), List.of(LAYOUT.data(), added));
+        Identity identity = start(BOOKIE, larger);
+        node.disk().wipe(added);
+        world.metadata().restore(before);
+        world.runFor(Duration.ofSeconds(15));
+
+        world.await(identity.restore(context(node, loop())));
+
+        assertThatThrownBy(() -> start(BOOKIE, larger)).hasMessageContaining("has no cookie");
+    }
+
+    @Test
     void refusesDirectoriesOfABookieThatTheClusterDoesNotKnow() {
         start(BOOKIE, LAYOUT);
         CookieStore cookies = new CookieStore(node.metaStore(), cluster);
