@@ -20,8 +20,9 @@ import java.util.Objects;
  * instance with {@link #builder()} or {@link #of(Map)}.
  *
  * @param addTimeout how long a bookie may take to acknowledge an entry before it is replaced; a bookie that keeps
- *     acknowledging earlier entries may take longer
- * @param readTimeout how long a bookie may take to respond to a read before its replica counts as unavailable
+ *     responding to earlier requests may take longer
+ * @param readTimeout how long a bookie may take to respond to a read before its replica counts as unavailable; a
+ *     bookie that keeps responding to earlier reads may take longer
  * @param windowEntries the maximum number of entries in flight per writer
  * @param windowSize the maximum number of bytes in flight per writer
  * @param bookieBudget how many bytes of unacknowledged adds a bookie may lag behind its ensemble before a writer

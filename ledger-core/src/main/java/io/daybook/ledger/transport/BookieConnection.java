@@ -566,9 +566,12 @@ final class BookieConnection {
     }
 
     private boolean mayStillComplete(Pending overdue, long now) {
-        boolean add = overdue.addBytes() > 0;
-        return (add && addProgress.mayStillComplete(overdue, now))
-                || ((add || overdue.isImmediateRead()) && readProgress.mayStillComplete(overdue, now));
+        if (overdue.addBytes() == 0) {
+            return overdue.isImmediateRead() && readProgress.mayStillComplete(overdue, now);
+        }
+        // Reads do not show that the journal works, so they give an add at most one more timeout.
+        return addProgress.mayStillComplete(overdue, now)
+                || (now - overdue.deadlineNanos < overdue.timeoutNanos && readProgress.mayStillComplete(overdue, now));
     }
 
     private void expire() {

@@ -13,16 +13,18 @@ final class ResponseProgress {
     private final ReceiveIdleTimer idleTimer;
     // When the latest of the requests that have received a response was started.
     private long latestStartNanos;
+private boolean responded;
 
     ResponseProgress(Loop loop) {
         this.idleTimer = new ReceiveIdleTimer(loop);
         this.latestStartNanos = loop.clock().nanos();
-        idleTimer.restart();
+        
     }
 
     /** Records a response to {@code request}. */
     void onResponse(Pending request) {
-        idleTimer.onFrame();
+        responded = true;
+idleTimer.onFrame();
         if (request.startNanos() - latestStartNanos > 0) {
             latestStartNanos = request.startNanos();
         }
@@ -38,7 +40,7 @@ final class ResponseProgress {
      * </ul>
      */
     boolean mayStillComplete(Pending overdue, long nowNanos) {
-        return !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
+        return responded && !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
                 && latestStartNanos - overdue.startNanos() < overdue.timeoutNanos / 2;
     }
 }

@@ -31,7 +31,6 @@ final class MissingCopyWatch {
     // Refusals are common under load, so the seals that they cause must not stall the writer or use up its ensemble
     // changes.
     private boolean everRefused;
-    private boolean failedSinceSeal;
 
     /** Creates an inactive watch. {@code events} runs a step as an event of the writer. */
     MissingCopyWatch(
@@ -47,18 +46,12 @@ final class MissingCopyWatch {
         this.events = events;
     }
 
-    /** Starts the checks, unless they are running. */
+    /** Starts the checks, unless they are running. Call it when a bookie has failed or was replaced. */
     void start() {
         if (!scheduled) {
             scheduled = true;
             loop.schedule(INTERVAL.toNanos(), () -> events.accept(this::check));
         }
-    }
-
-    /** Starts the checks because a bookie has failed. */
-    void onFailed() {
-        failedSinceSeal = true;
-        start();
     }
 
     /** Starts the checks because a busy bookie has refused an add. */
@@ -77,7 +70,7 @@ final class MissingCopyWatch {
         boolean repairable = protocol.lastFragmentIsRepairable();
         if (repairable && !everRefused) {
             seal();
-        } else if (repairable && (failedSinceSeal || protocol.hasSpareChanges())) {
+        } else if (repairable && protocol.hasSpareChanges()) {
             scheduled = true;
             // No entry is confirmed while the metadata is being written, so an attempt during an outage would stall the
             // writer.
@@ -90,7 +83,6 @@ final class MissingCopyWatch {
     private void seal() {
         if (protocol.lastFragmentIsRepairable()) {
             protocol.sealFragment();
-            failedSinceSeal = false;
         }
         finishCheck(true);
     }

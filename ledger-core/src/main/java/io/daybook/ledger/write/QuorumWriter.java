@@ -662,7 +662,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
         clientLoop.quarantine().add(bookie, why);
-        missingCopies.onFailed();
+        missingCopies.start();
     }
 
     @Override

@@ -103,30 +103,6 @@ final class SlowBookieTest {
     }
 
     @Test
-    void offersTheCopiesOfARestartedBookieForRepairAfterManyRefusals() {
-        ClientWorld cluster = new ClientWorld(3, 3);
-        LedgerClient client = client(cluster);
-        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
-        for (int i = 0; i < 20; i++) {
-            appendWhileBusy(cluster, writer);
-        }
-        int fragments = writer.metadata().fragments().size();
-
-        FakeBookies.Fake restarted =
-                cluster.bookies.fake(writer.metadata().lastFragment().bookies().get(1));
-        restarted.down = true;
-        cluster.world.await(writer.append(payload("missed")));
-        cluster.world.runFor(Duration.ofSeconds(10));
-        restarted.down = false;
-        cluster.world.runFor(Duration.ofMinutes(10));
-
-        assertThat(writer.metadata().fragments()).hasSize(fragments + 1);
-        cluster.world.await(writer.close());
-        client.close();
-        cluster.world.runFor(Duration.ofMinutes(1));
-    }
-
-    @Test
     void confirmsAppendsDuringAMetadataOutageAfterABookieWasBusy() {
         ClientWorld cluster = new ClientWorld(3, 4);
         LedgerClient client = client(cluster);

@@ -1,5 +1,6 @@
 package io.daybook.ledger.transport;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
@@ -66,11 +67,10 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @ParameterizedTest
-    @EnumSource(WireChoice.class)
-    void extendsTimeoutsOfReadsAndAddsWhileEarlierReadsGetResponses(WireChoice wire) {
-        pool = pool(PoolConfig.of(wire));
+    @CsvSource({"5, true", "10, false"})
+    void extendsTimeoutsOfReadsAndBrieflyOfAddsWhileEarlierReadsGetResponses(int count, boolean added) {
         answerOneEvery(300);
-        List<Promise<Response.Read>> reads = LongStream.range(0, 10)
+        List<Promise<Response.Read>> reads = LongStream.range(0, count)
                 .mapToObj(entry -> call(read(entry), Response.Read.class, Duration.ofSeconds(1)))
                 .toList();
         add(3, 0, Duration.ofSeconds(1));
@@ -78,7 +78,7 @@ final class AddTimesTest extends PoolFixture {
         until(1);
 
         assertThat(reads).allMatch(read -> world.await(read).status() == Status.OK);
-        assertThat(reported.ends.get(0).failure()).isNull();
+        assertThat(reported.ends.get(0).failure() == null).isEqualTo(added);
     }
 
     @Test
