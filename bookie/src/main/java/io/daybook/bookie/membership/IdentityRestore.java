@@ -117,7 +117,8 @@ final class IdentityRestore {
         }
         BookieIdentity stored = known.identity().value();
         return stored.formatted()
-                && stored.incarnation() >= incarnation && stored.directories().size() >= layout.all().size()
+                && stored.incarnation() >= incarnation
+                && stored.directories().size() >= layout.all().size()
                 && own.stream()
                         .allMatch(each -> stored.directories()
                                 .containsValue(each.identity().directoryId()));

@@ -13,18 +13,17 @@ final class ResponseProgress {
     private final ReceiveIdleTimer idleTimer;
     // When the latest of the requests that have received a response was started.
     private long latestStartNanos;
-private boolean responded;
+    private boolean responded;
 
     ResponseProgress(Loop loop) {
         this.idleTimer = new ReceiveIdleTimer(loop);
         this.latestStartNanos = loop.clock().nanos();
-        
     }
 
     /** Records a response to {@code request}. */
     void onResponse(Pending request) {
         responded = true;
-idleTimer.onFrame();
+        idleTimer.onFrame();
         if (request.startNanos() - latestStartNanos > 0) {
             latestStartNanos = request.startNanos();
         }
@@ -40,7 +39,8 @@ idleTimer.onFrame();
      * </ul>
      */
     boolean mayStillComplete(Pending overdue, long nowNanos) {
-        return responded && !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
+        return responded
+                && !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
                 && latestStartNanos - overdue.startNanos() < overdue.timeoutNanos / 2;
     }
 }
