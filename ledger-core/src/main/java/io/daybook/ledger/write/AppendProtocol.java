@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>States and transitions:
  *
  * <ul>
- *   <li>{@link Mode#RUN}: entries are sent, and confirmed in order. Moves to CHANGING when a bookie has failed and a
+ *   <li>{@link Mode#RUN}: entries are sent, and confirmed in order, even while a fragment is being sealed. Moves to CHANGING when a bookie has failed and a
  *       replacement is available. Moves to CLOSING when a close was requested and no entry is pending, or after too
  *       many ensemble changes. Moves to DEAD when the ledger is fenced, too few bookies remain, or the writer is
  *       abandoned.
@@ -366,17 +366,19 @@ public final class AppendProtocol<T> {
         }
     }
 
-    /** Starts a new fragment on the same bookies, so that repair may copy the entries confirmed so far (R46g, R70). */
+    /**
+     * Starts a new fragment on the same bookies, so that repair may copy the entries confirmed so far (R46i, R70).
+     * Entries are confirmed meanwhile, because they are on the right bookies whether or not the write succeeds.
+     */
     void sealFragment() {
-        if (mode == Mode.RUN && accepts() && changes < changesMax && !lastFragmentEmpty()) {
-            mode = Mode.CHANGING;
+        if (mode == Mode.RUN && !ledgerState.writing() && accepts() && changesMax > 0 && !lastFragmentEmpty()) {
             propose(List.copyOf(ensemble.members()));
         }
     }
 
-    /** Returns whether less than half of the allowed ensemble changes are used. The other half is kept for bookie failures. */
-    boolean hasSpareChanges() {
-        return 2 * changes < changesMax;
+    /** Returns whether the write that {@link #sealFragment} has started is in flight. */
+    boolean isSealing() {
+        return mode == Mode.RUN && ledgerState.writing();
     }
 
     /** Returns whether no entry of the last fragment has been confirmed. */
@@ -435,14 +437,11 @@ public final class AppendProtocol<T> {
      * postponed, and the writer continues with the remaining bookies (R46c). A close fails.
      */
     void onMetadataUnavailable(String why, @Nullable Throwable cause) {
-        if (mode == Mode.CHANGING) {
-            trace.note("the ensemble change is postponed: %s", why);
+        if (mode == Mode.CHANGING || isSealing()) {
+            trace.note("the new fragment is postponed: %s", why);
             ledgerState.stop();
             mode = Mode.RUN;
-            while (neededLaggards() != 0) {
-                restoreOneLaggard();
-            }
-            retries.schedule();
+            postponeChange();
             advance();
         } else {
             onMetadataRefused(why, cause);
@@ -604,8 +603,22 @@ public final class AppendProtocol<T> {
 
     // ---- ensemble change (R46)
 
+    /** Continues with the remaining bookies until the metadata can be written (R46c). */
+    private void postponeChange() {
+        while (neededLaggards() != 0) {
+            restoreOneLaggard();
+        }
+        if (change.anyFailed()) {
+            retries.schedule();
+        }
+    }
+
     private void maybeChange() {
-        if (mode != Mode.RUN || ledgerState.writing() || !change.anyFailed()) {
+        if (mode != Mode.RUN || !change.anyFailed()) {
+            return;
+        }
+        if (isSealing()) {
+            postponeChange();
             return;
         }
         if (changes >= changesMax) {
@@ -663,7 +676,13 @@ public final class AppendProtocol<T> {
 
     /** Switches to the newly committed ensemble and resumes confirming entries. */
     private void onEnsembleCommitted() {
-        install(ledgerState.committed().lastFragment());
+        Fragment last = ledgerState.committed().lastFragment();
+        if (mode == Mode.CHANGING) {
+            install(last);
+        } else {
+            trace.note("sealed the fragment before entry %s", last.firstEntry());
+            copies.splitAt(last.firstEntry());
+        }
         effects.ensembleChanged(ledgerState.committed());
         advance();
         maybeChange();

@@ -87,8 +87,8 @@ final class MemberWatch {
     }
 
     /**
-     * Takes the members' current incarnations as the new baseline. Called when the last fragment is still empty, so
-     * that an earlier data loss cannot affect its entries.
+     * Takes the members' current incarnations as the new baseline. Called when the last fragment has begun after the reported
+     * data losses, or is still empty, so that they cannot affect its entries.
      *
      * @return whether the ensemble still has a member that lost data
      */

@@ -47,7 +47,7 @@ final class MetadataUpdater {
             storeUnavailable = isUnavailable(failure);
             event.accept(() -> {
                 if (outcome instanceof CasOutcome.Applied applied) {
-                    if (!next.closed()) {
+                    if (protocol.mode() == AppendProtocol.Mode.CHANGING) {
                         clientLoop.metrics().ensembleChanges.record(loop.clock().nanos() - startNanos);
                     }
                     protocol.onCommitted(applied.written().version());
@@ -81,14 +81,6 @@ final class MetadataUpdater {
                 event.accept(protocol::onChangeRetry);
             }
         });
-    }
-
-    /** Runs {@code step} as an event of the writer if the store responds to a read now, and {@code otherwise} if not. */
-    void ifStoreResponds(Runnable step, Runnable otherwise) {
-        Futures.whenDone(
-                clientLoop.metadata().readLinearizable(ledger, loop),
-                loop,
-                (found, failure) -> event.accept(failure == null ? step : otherwise));
     }
 
     /** Returns whether the request failed because the store is unreachable, which means that nothing was written. */

@@ -49,7 +49,7 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
         Fragment fragment = metadata.get().fragmentOf(entry);
         for (int slot = 0; slot < ensemble.size() && !deleted; slot++) {
             if ((slots & 1L << slot) != 0) {
-                recordMissing(fragment.firstEntry(), slot, fragment.bookies().get(slot), entry);
+                recordMissing(slot, fragment.bookies().get(slot), entry);
             }
         }
     }
@@ -87,7 +87,7 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
             long offset = entry - adds.base;
             if (adds.slot == slot && adds.generation == generation && offset >= 0 && offset < adds.entries.length()) {
                 if (adds.entries.get((int) offset) && !stored) {
-                    recordMissing(adds.fragment, slot, adds.bookie, entry);
+                    recordMissing(slot, adds.bookie, entry);
                 }
                 adds.entries.clear((int) offset);
                 if (adds.entries.isEmpty()) {
@@ -110,10 +110,27 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
     /** Stops waiting for the adds in flight, and records their replicas as missing. */
     void markInFlightMissing() {
         for (InFlightAdds adds : inFlight) {
-            adds.entries.stream()
-                    .forEach(offset -> recordMissing(adds.fragment, adds.slot, adds.bookie, adds.base + offset));
+            adds.entries.stream().forEach(offset -> recordMissing(adds.slot, adds.bookie, adds.base + offset));
         }
         inFlight.clear();
+    }
+
+    /** Moves the hints about the entries from {@code first} on, which were confirmed during a seal, to their new fragment. */
+    void splitAt(long first) {
+        for (RepairHint hint : hints()) {
+            if (hint.lastEntry() >= first) {
+                hints.remove(hint);
+                if (hint.firstEntry() < first) {
+                    hints.addLast(
+                            new RepairHint(hint.fragment(), hint.slot(), hint.bookie(), hint.firstEntry(), first - 1));
+                }
+                hints.addLast(new RepairHint(
+                        first, hint.slot(), hint.bookie(), Math.max(first, hint.firstEntry()), hint.lastEntry()));
+            }
+        }
+        while (hints.size() > HINTS_MAX) {
+            hints.removeFirst();
+        }
     }
 
     /** Discards all state, because the ledger was deleted and needs no repair. */
@@ -128,7 +145,8 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
     }
 
     /** Records one missing replica. The entries of a slot must be passed in ascending order. */
-    private void recordMissing(long fragment, int slot, BookieId bookie, long entry) {
+    private void recordMissing(int slot, BookieId bookie, long entry) {
+        long fragment = metadata.get().fragmentOf(entry).firstEntry();
         RepairHint newest = null;
         for (RepairHint hint : hints) {
             if (hint.fragment() == fragment

@@ -1,6 +1,7 @@
 package io.daybook.ledger.write;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.ledger.Fragment;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -17,36 +18,36 @@ import java.util.function.Consumer;
  * <p>Thread safety: confined to the writer's loop.
  */
 final class MissingCopyWatch {
-    /** The time between checks. It also limits the rate of new fragments when a bookie fails repeatedly. */
     private static final Duration INTERVAL = Duration.ofSeconds(30);
+
+    /**
+     * The number of seals that may follow each other at every check. The time until the next one then doubles with each
+     * seal, so that the metadata stays small even if a bookie is busy for months.
+     */
+    private static final int PROMPT_SEALS = 16;
 
     private final Loop loop;
     private final AppendProtocol<?> protocol;
     private final HintRecorder hints;
     private final Consumer<Runnable> events;
-    private final MetadataUpdater metadata;
     private boolean scheduled;
     private boolean refused;
 
-    // Refusals are common under load, so the seals that they cause must not stall the writer or use up its ensemble
-    // changes.
-    private boolean everRefused;
+    // The first entry of the fragment that the latest seal was meant to start, or -1.
+    private long sealedAt = -1;
+    private int seals;
+    private long nextSealNanos;
 
     /** Creates an inactive watch. {@code events} runs a step as an event of the writer. */
-    MissingCopyWatch(
-            Loop loop,
-            AppendProtocol<?> protocol,
-            HintRecorder hints,
-            MetadataUpdater metadata,
-            Consumer<Runnable> events) {
+    MissingCopyWatch(Loop loop, AppendProtocol<?> protocol, HintRecorder hints, Consumer<Runnable> events) {
         this.loop = loop;
         this.protocol = protocol;
         this.hints = hints;
-        this.metadata = metadata;
         this.events = events;
+        this.nextSealNanos = loop.clock().nanos();
     }
 
-    /** Starts the checks, unless they are running. Call it when a bookie has failed or was replaced. */
+    /** Starts the checks, unless they are running. Call it when a bookie has failed. */
     void start() {
         if (!scheduled) {
             scheduled = true;
@@ -57,7 +58,16 @@ final class MissingCopyWatch {
     /** Starts the checks because a busy bookie has refused an add. */
     void onRefused() {
         refused = true;
-        everRefused = true;
+        start();
+    }
+
+    /** Stores the hints of the fragment that has ended, and starts the checks. */
+    void onNewFragment(Fragment fragment) {
+        if (fragment.firstEntry() == sealedAt && ++seals >= PROMPT_SEALS) {
+            nextSealNanos = loop.clock().nanos() + (INTERVAL.toNanos() << (seals - PROMPT_SEALS));
+        }
+        sealedAt = -1;
+        hints.record(protocol.repairHints());
         start();
     }
 
@@ -68,36 +78,16 @@ final class MissingCopyWatch {
         }
         protocol.markRefusedCopiesMissing();
         boolean repairable = protocol.lastFragmentIsRepairable();
-        if (repairable && !everRefused) {
-            seal();
-        } else if (repairable && protocol.hasSpareChanges()) {
-            scheduled = true;
-            // No entry is confirmed while the metadata is being written, so an attempt during an outage would stall the
-            // writer.
-            metadata.ifStoreResponds(this::seal, () -> finishCheck(true));
-        } else {
-            finishCheck(false);
-        }
-    }
-
-    private void seal() {
-        if (protocol.lastFragmentIsRepairable()) {
+        if (repairable && loop.clock().nanos() - nextSealNanos >= 0 && !protocol.isSealing()) {
+            sealedAt = protocol.lastAddConfirmed() + 1;
             protocol.sealFragment();
-        }
-        finishCheck(true);
-    }
-
-    private void finishCheck(boolean repeat) {
-        scheduled = false;
-        if (protocol.mode() == AppendProtocol.Mode.DEAD) {
-            return;
         }
         boolean stored = hints.isStored(protocol.repairHints());
         if (!stored) {
             hints.record(protocol.repairHints());
         }
         // An entry that was refused recently may still have been pending at this check.
-        if (repeat || refused || !stored || protocol.mayMissMoreCopies()) {
+        if (repairable || refused || !stored || protocol.mayMissMoreCopies()) {
             start();
         }
         refused = false;

@@ -78,6 +78,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
     private final MissingCopyWatch missingCopies;
+    // Whether a member's data loss was reported before the current or next metadata write began.
+    private boolean lossPrecedesWrite;
     private final MetadataUpdater metadataUpdater;
     private final MemberWatch members;
     private final DecisionTrace trace;
@@ -134,7 +136,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         this.announcer = new LacAnnouncer(loop, clientLoop.lacRateLimiter(), lacBroadcast::send);
         this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
         this.metadataUpdater = new MetadataUpdater(ledger, protocol, clientLoop, this::event);
-        this.missingCopies = new MissingCopyWatch(loop, protocol, hints, metadataUpdater, this::event);
+        this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
         this.members = new MemberWatch(loop, protocol, clientLoop::membership, new MemberEvents());
         this.closed = ClientPromise.of(loop);
         this.ended = ClientPromise.of(loop);
@@ -683,20 +685,22 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public void ensembleChanged(LedgerMetadata next) {
         metadata = next;
-        // Store the hints of the fragment that has just ended.
-        hints.record(protocol.repairHints());
-        missingCopies.start();
         Fragment last = next.lastFragment();
+        missingCopies.onNewFragment(last);
         LOG.info("ledger={} continues from entry {} on {}", ledger, last.firstEntry(), last.bookies());
         if (idle() && protocol.lastAddConfirmed() >= 0) {
             // Readers ask the last fragment's bookies for the LAC. The writer is idle, so no entry would carry the LAC
             // to the new bookies.
             lacBroadcast.send(protocol.lastAddConfirmed());
         }
-        resetIncarnations();
+        // A bookie can lose entries of the new fragment if they are confirmed while the seal is being written.
+        if (protocol.lastFragmentEmpty() || lossPrecedesWrite) {
+            resetIncarnations();
+        }
     }
 
     private void resetIncarnations() {
+        lossPrecedesWrite = false;
         if (members.resetIncarnations()) {
             tryExecute(() -> rollAdvised.complete(null));
         }
@@ -838,6 +842,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         @Override
         public void onMemberLostData(BookieId member) {
             event(() -> {
+                lossPrecedesWrite |= !protocol.isSealing();
                 protocol.onMemberRefusing(member, "has lost data");
                 // This has no effect if the member is already being replaced, because the replacement seals the
                 // fragment too.

@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a writer with one bookie that is a hundred times slower than the others. The writer must keep the pace of the
@@ -82,7 +84,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void offersTheCopiesThatABusyBookieRefusedForRepairButKeepsChangesForFailures() {
+    void offersTheCopiesThatABusyBookieRefusedForRepairAtGrowingIntervals() {
         ClientWorld cluster = new ClientWorld(3, 4);
         LedgerClient client = client(cluster);
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -96,7 +98,10 @@ final class SlowBookieTest {
         for (int i = 0; i < 40; i++) {
             appendWhileBusy(cluster, writer);
         }
-        assertThat(writer.metadata().fragments()).hasSize(17);
+        // 16 prompt seals, and then one each after 1, 2, 4, 8 and 16 further checks.
+        assertThat(writer.metadata().fragments()).hasSize(22);
+        cluster.world.runFor(Duration.ofMinutes(20));
+        assertThat(writer.metadata().fragments()).hasSize(23);
         cluster.world.await(writer.close());
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));
@@ -119,6 +124,34 @@ final class SlowBookieTest {
         cluster.world.metadata().outage(false);
         cluster.world.runFor(Duration.ofMinutes(2));
         assertThat(writer.metadata().fragments()).hasSize(2);
+        cluster.world.await(writer.close());
+        client.close();
+        cluster.world.runFor(Duration.ofMinutes(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 25, 59, 61, 89})
+    void confirmsAppendsDuringAMetadataOutageAfterABookieHasReturned(int secondsUntilOutage) {
+        ClientWorld cluster = new ClientWorld(3, 3);
+        LedgerClient client = client(cluster);
+        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
+        FakeBookies.Fake failing =
+                cluster.bookies.fake(writer.metadata().lastFragment().bookies().get(0));
+
+        for (int second = 0; second < 600; second++) {
+            failing.down = second < 3;
+            if (second == secondsUntilOutage) {
+                cluster.world.metadata().outage(true);
+            }
+            CompletableFuture<Long> append = writer.append(payload("x"));
+            cluster.world.runFor(Duration.ofSeconds(1));
+            assertThat(append).as("the append of second %d", second).isCompleted();
+        }
+
+        cluster.world.metadata().outage(false);
+        cluster.world.runFor(Duration.ofMinutes(2));
+        assertThat(writer.metadata().fragments()).hasSize(2);
+        assertThat(cluster.world.await(client.repairHints(writer.ledger()))).isNotEmpty();
         cluster.world.await(writer.close());
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));

@@ -56,6 +56,28 @@ final class AppendProtocolEndTest {
     }
 
     @Test
+    void splitsTheHintsOfEntriesThatWereConfirmedDuringASeal() {
+        w.spares.clear();
+        for (long entry = 0; entry < 4; entry++) {
+            if (entry == 2) {
+                w.protocol.sealFragment();
+            }
+            w.append();
+            w.ok("b1", entry);
+            w.ok("b2", entry);
+            w.answer("b3", entry, Status.BUSY);
+            w.protocol.markRefusedCopiesMissing();
+        }
+        assertThat(w.protocol.lastAddConfirmed()).isEqualTo(3);
+
+        w.commit();
+
+        assertThat(w.protocol.repairHints())
+                .containsExactly(new RepairHint(0, 2, id("b3"), 0, 1), new RepairHint(2, 2, id("b3"), 2, 3));
+        assertThat(w.protocol.lastFragmentIsRepairable()).isTrue();
+    }
+
+    @Test
     void x24TreatsConflictWithOwnWriteAsSuccess() {
         w.append();
         w.failAdd("b1", 0);

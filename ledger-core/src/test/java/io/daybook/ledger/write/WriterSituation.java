@@ -73,6 +73,7 @@ public final class WriterSituation implements StateMachine.Driven {
         m.situation("running", () -> run(32));
         m.situation("running, last change used", () -> run(1));
         m.situation("degraded", () -> run(32).then(s -> s.h.failAdd("b3", 1)));
+        m.situation("sealing", () -> run(32).then(s -> s.writer.sealFragment()));
         m.situation("draining", () -> run(32).then(s -> s.writer.close()));
         m.situation("changing", () -> run(32).changing());
         m.situation("changing, close asked", () -> run(32).changing().then(s -> s.writer.close()));
@@ -219,7 +220,10 @@ public final class WriterSituation implements StateMachine.Driven {
         boolean open = writer.mode() == AppendProtocol.Mode.RUN || writer.mode() == AppendProtocol.Mode.CHANGING;
         boolean degraded =
                 writer.mode() == AppendProtocol.Mode.RUN && (writer.failed(0) || writer.failed(1) || writer.failed(2));
-        return writer.mode() + (degraded ? " degraded" : "") + (open && !writer.accepts() ? " closing" : "");
+        return writer.mode()
+                + (writer.isSealing() ? " sealing" : "")
+                + (degraded ? " degraded" : "")
+                + (open && !writer.accepts() ? " closing" : "");
     }
 
     @Override
