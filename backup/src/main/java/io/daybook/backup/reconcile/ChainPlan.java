@@ -66,8 +66,13 @@ record ChainPlan(
      * @param complete whether every bookie has responded
      * @param mayLackRecords whether as many bookies as an ack quorum are missing, or may have lost data
      * @param consumedEnd the highest offset that a cursor has committed, or 0
+     * @param inPlace whether a writer may have opened the stream after the restore, before it was held
      */
-    record Evidence(boolean complete, boolean mayLackRecords, long consumedEnd) {}
+    record Evidence(boolean complete, boolean mayLackRecords, long consumedEnd, boolean inPlace) {
+        Evidence(boolean complete, boolean mayLackRecords, long consumedEnd) {
+            this(complete, mayLackRecords, consumedEnd, false);
+        }
+    }
 
     /**
      * Decides on one stream. If it is not held, only its ended segments are considered.
@@ -76,7 +81,7 @@ record ChainPlan(
      */
     static ChainPlan of(StreamMetadata stream, List<FoundSegment> found, Evidence evidence) {
         boolean continued = !RestoreMutations.isHeld(stream);
-        SegmentChoice choice = SegmentChoice.of(stream, found, continued);
+        SegmentChoice choice = SegmentChoice.of(stream, found, continued, evidence.inPlace());
         Chain chain = new Chain(stream, evidence, choice);
         found.stream()
                 .filter(each -> !choice.foreign().containsKey(each.ledger()))
@@ -241,7 +246,7 @@ record ChainPlan(
             if (start > head && !forceClosed) {
                 explain(
                         start,
-                        true,
+                        !followsEarlyRecovery(next),
                         "no bookie has the offsets %d to %d, before segment %d"
                                 .formatted(Math.max(end, head), start - 1, next.seq()));
             }
@@ -250,6 +255,12 @@ record ChainPlan(
             } else {
                 addLost(start, next);
             }
+        }
+
+        /** A recovery with an outdated ensemble can end the preceding segment too early. That leaves a gap, but no segment is missing. */
+        private boolean followsEarlyRecovery(FoundSegment next) {
+            SegmentInfo preceding = stream.segment(next.seq() - 1);
+            return evidence.inPlace() && !next.isReplacement() && preceding != null && preceding.closedByRecovery();
         }
 
         /** Decides whether records before {@code offset} are missing because of a truncation, or are lost. */

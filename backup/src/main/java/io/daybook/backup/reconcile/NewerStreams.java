@@ -11,6 +11,7 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
@@ -80,8 +81,7 @@ final class NewerStreams {
     /** Stores the result of {@link #describe}, and binds a new namespace to the cluster. */
     Promise<Void> create(NamespaceLayout layout, StreamMetadata stream) {
         String name = layout.anyName(stream.name());
-        byte[] cluster = Objects.requireNonNull(store.cluster().instanceId(), "a restored cluster has an id")
-                .getBytes(UTF_8);
+        byte[] cluster = ClusterBinding.idOf(store.cluster()).getBytes(UTF_8);
         byte[] reference =
                 NameRecord.newBuilder().setStreamId(stream.id().value()).build().toByteArray();
         return new ConditionalWrites(store)

@@ -92,6 +92,26 @@ public final class Reconciliation {
         this.namespaces.addAll(namespaces);
     }
 
+    /**
+     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has
+     * done that already. Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
+     */
+    public Promise<Void> holdInPlace() {
+        return Async.on(loop, () -> RestoreState.read(store, store.cluster(), loop))
+                .thenCompose(state -> {
+                    if (state != null && state.hasHeldInPlace()) {
+                        return loop.completed(null);
+                    }
+                    if (state != null && !state.isInPlace() && !state.reconciled()) {
+                        throw new StreamException.Invalid(
+                                "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");
+                    }
+                    return ledgers.list(loop)
+                            .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
+                            .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces));
+                });
+    }
+
     /** Reconciles all streams. The caller then calls {@link #finish}, unless this is a dry run. */
     public Promise<Findings> run(RestoreOptions options) {
         return reconcile(options, true).thenApply(done -> findings);
@@ -160,13 +180,36 @@ public final class Reconciliation {
         return Async.on(loop, () -> reports.await(options))
                 .thenCompose(probe -> reports.changedBookies(options.incarnations())
                         .thenAccept(probe::suspectAll)
-                        .thenApply(done -> new ReconciliationContext(store, probe, upkeep, clock, loop, options)))
+                        .thenCompose(done -> RestoreState.read(store, store.cluster(), loop))
+                        .thenApply(state -> new ReconciliationContext(
+                                store,
+                                probe,
+                                upkeep,
+                                clock,
+                                loop,
+                                options,
+                                state != null && state.hasHeldInPlace() && !state.reconciled())))
                 .thenCompose(context -> unreferencedLedgers(context.probe())
                         .thenCompose(ids -> identify(ids, context.probe()))
+                        .thenCompose(done -> holdFurtherNamespaces(context))
                         .thenCompose(done -> reconcileKnown(context, all))
                         .thenCompose(done -> Async.forEach(
                                 loop, List.copyOf(byStream.keySet()), 1, id -> reconcileNewer(context, id))))
                 .thenRun(this::accountForReports);
+    }
+
+    /** A namespace is unknown when the streams are held if the restored files have none of its ledgers. */
+    private Promise<Void> holdFurtherNamespaces(ReconciliationContext context) {
+        if (!context.inPlace() || context.options().dryRun()) {
+            return loop.completed(null);
+        }
+        List<String> further = byStream.values().stream()
+                .map(labels -> NewerStreams.origin(labels).getNamespace())
+                .filter(path -> !path.isEmpty() && !namespaces.contains(path))
+                .distinct()
+                .toList();
+        namespaces.addAll(further);
+        return Async.forEach(loop, further, 1, new InPlaceRestore(store, loop)::hold);
     }
 
     private Promise<Void> reconcileKnown(ReconciliationContext context, boolean all) {

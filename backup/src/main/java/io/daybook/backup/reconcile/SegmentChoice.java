@@ -41,8 +41,13 @@ record SegmentChoice(
             .thenComparingLong(FoundSegment::startOffset)
             .thenComparing(each -> each.listed() == null);
 
-    /** @param continued whether the stream may have got new segments since the restore, so that only ended ones can change */
-    static SegmentChoice of(StreamMetadata stream, List<FoundSegment> found, boolean continued) {
+    /**
+     * Chooses among the ledgers that were {@code found}.
+     *
+     * @param continued whether the stream may have got new segments since the restore, so that only ended ones can change
+     * @param inPlace whether a writer may have raised the epoch and the next segment number since the restore
+     */
+    static SegmentChoice of(StreamMetadata stream, List<FoundSegment> found, boolean continued, boolean inPlace) {
         SortedMap<LedgerId, String> foreign = new TreeMap<>();
         List<FoundSegment> superseded = new ArrayList<>();
         List<FoundSegment> replacements = new ArrayList<>();
@@ -50,7 +55,7 @@ record SegmentChoice(
         for (FoundSegment each : found) {
             if (each.listed() == null && (isObsolete(stream, each) || (!each.isPresent() && each.defect() == null))) {
                 superseded.add(each);
-            } else if (each.listed() == null && !fits(stream, each, continued)) {
+            } else if (each.listed() == null && !fits(stream, each, continued, inPlace)) {
                 foreign.put(
                         each.ledger(),
                         continued ? "the stream has continued without it" : "an earlier restore has left it out");
@@ -167,7 +172,7 @@ record SegmentChoice(
                 && found.startOffset() >= listed.startOffset();
     }
 
-    private static boolean fits(StreamMetadata stream, FoundSegment found, boolean continued) {
+    private static boolean fits(StreamMetadata stream, FoundSegment found, boolean continued, boolean inPlace) {
         SegmentInfo listed = stream.segment(found.seq());
         if (listed != null && listed.state() == State.LOST && !found.isReplacement()) {
             return false;
@@ -176,9 +181,9 @@ record SegmentChoice(
             return listed.epoch() == found.epoch()
                     && (listed.ended() ? listed.endOffset() == found.endOffset() : !continued);
         }
-        return !continued
-                && stream.state() == LifeState.ACTIVE
-                && found.seq() >= stream.nextSeq()
-                && found.epoch() >= stream.epoch();
+        boolean newer = inPlace
+                ? stream.segments().stream().allMatch(segment -> segment.seq() < found.seq())
+                : found.seq() >= stream.nextSeq() && found.epoch() >= stream.epoch();
+        return !continued && stream.state() == LifeState.ACTIVE && newer;
     }
 }

@@ -27,9 +27,11 @@ import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,7 +81,69 @@ final class StreamReconciliation {
                             SegmentOrigin.getDefaultInstance()),
                     segment);
         }
-        unlisted.forEach(label -> add(label, null));
+        unlisted.stream().filter(label -> overtaker(label) == null).forEach(label -> add(label, null));
+    }
+
+    /**
+     * Returns the first segment with which a writer has continued the stream without this ledger, or null. That is possible
+     * after ZooKeeper's own files were restored, until the stream is held. The later records keep their offsets.
+     */
+    private @Nullable SegmentInfo overtaker(Label label) {
+        return !held || !context.inPlace()
+                ? null
+                : stream.segments().stream()
+                        .filter(listed -> listed.lineage().version() == 0
+                                && listed.state() != SegmentInfo.State.LOST
+                                && listed.seq() <= label.seq()
+                                && listed.ledger().compareTo(label.ledger()) > 0)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** Returns the segments from the first one that has overtaken a ledger on. */
+    private List<SegmentInfo> lateSegments() {
+        long first = unlisted.stream()
+                .map(this::overtaker)
+                .filter(Objects::nonNull)
+                .mapToLong(SegmentInfo::seq)
+                .min()
+                .orElse(Long.MAX_VALUE);
+        return stream.segments().stream()
+                .filter(segment -> segment.seq() >= first)
+                .toList();
+    }
+
+    /** Finds out whether {@code segments} certainly have no records, and fences them unless this is a dry run. */
+    private Promise<Boolean> areEmpty(List<SegmentInfo> segments) {
+        if (segments.isEmpty() || segments.stream().anyMatch(SegmentInfo::ended)) {
+            return loop.completed(false);
+        }
+        return Async.map(loop, segments, 1, segment -> {
+                    LedgerRebuild ledger = ledger(segment.ledger());
+                    return (context.options().dryRun() ? loop.<Void>completed(null) : ledger.fence())
+                            .thenCompose(done -> ledger.examine());
+                })
+                .thenApply(all -> (probe.doubt() == null || context.options().acceptDataLoss())
+                        && all.stream()
+                                .allMatch(each -> each.defect() == null && each.endOffset() == each.startOffset()));
+    }
+
+    /** Records from which offset on a writer has given the offsets of ledgers that are left out to other records. */
+    private Promise<Void> markReusedOffsets(ChainPlan plan) {
+        long end = plan.endOffset(stream.endOfEnded());
+        OptionalLong reused = LongStream.concat(
+                        lateSegments().stream()
+                                .limit(1)
+                                .mapToLong(
+                                        first -> first.state() == SegmentInfo.State.NEXT ? end : first.startOffset()),
+                        plan.kept().keySet().stream()
+                                .map(id -> Objects.requireNonNull(found.get(id)))
+                                .filter(each -> each.endOffset() > Math.max(each.startOffset(), plan.head()))
+                                .mapToLong(each -> Math.min(end, each.startOffset())))
+                .min();
+        return context.inPlace() && reused.isPresent()
+                ? change(RestoreMutations.markShortened(reused.getAsLong())).thenRun(() -> {})
+                : loop.completed(null);
     }
 
     private void add(Label label, @Nullable SegmentInfo listed) {
@@ -95,6 +159,28 @@ final class StreamReconciliation {
 
     Promise<Void> run() {
         probe.clearDoubts();
+        List<SegmentInfo> late = lateSegments();
+        return areEmpty(late).thenCompose(empty -> {
+            if (!empty) {
+                return reconcile();
+            }
+            // A writer that has appended nothing must not displace acknowledged records.
+            Mutation drop = RestoreMutations.dropEmpty(late, garbageNotBefore());
+            return (context.options().dryRun() ? loop.completed(drop.apply(stream)) : change(drop))
+                    .thenCompose(
+                            shorter -> new StreamReconciliation(context, layout, shorter, unlisted, findings).run());
+        });
+    }
+
+    private long garbageNotBefore() {
+        return context.clock().latestMillis() + context.upkeep().fencedDeleteDelayMillis();
+    }
+
+    private Promise<Void> reconcile() {
+        unlisted.stream()
+                .filter(label -> overtaker(label) != null)
+                .forEach(label -> report(label.ledger(), LedgerOutcome.KEPT, 0, "the stream has continued without it"));
+
         List<LedgerId> inUse = held
                 ? List.of()
                 : stream.unended().stream().map(SegmentInfo::ledger).toList();
@@ -193,7 +279,7 @@ final class StreamReconciliation {
         // No command can abandon a segment of a system stream later, so it does not wait for bookies to return.
         boolean complete = probe.doubt() == null
                 || (context.options().acceptDataLoss() && SystemStreams.isSystemName(stream.name()));
-        return new ChainPlan.Evidence(complete, probe.unreliableBookies() >= ackQuorum, consumedEnd);
+        return new ChainPlan.Evidence(complete, probe.unreliableBookies() >= ackQuorum, consumedEnd, context.inPlace());
     }
 
     /** Returns why the stream must stay held, or null. */
@@ -288,6 +374,7 @@ final class StreamReconciliation {
             return loop.completed(null);
         }
         return closeLedgers(plan.links())
+                .thenCompose(done -> held ? markReusedOffsets(plan) : loop.completed(null))
                 .thenCompose(done -> lowerCursors(plan.endOffset(stream.endOfEnded())))
                 .thenCompose(done -> Async.map(loop, plan.links(), 1, this::segmentOf))
                 .thenCompose(segments -> store(
@@ -317,7 +404,7 @@ final class StreamReconciliation {
                         .filter(segment -> segment.firstSeq() <= listedSeq)
                         .count()
                 + SEGMENTS_PER_WRITE;
-        long notBefore = context.clock().latestMillis() + context.upkeep().fencedDeleteDelayMillis();
+        long notBefore = garbageNotBefore();
         return held && count < rebuilt.segments().size()
                 ? change(RestoreMutations.extend(before, rebuilt, count, notBefore))
                         .thenCompose(extended -> store(extended, rebuilt))

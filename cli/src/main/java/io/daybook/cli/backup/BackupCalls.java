@@ -16,6 +16,7 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.ClusterBinding;
@@ -71,6 +72,11 @@ public final class BackupCalls {
             }
             throw failure;
         }
+    }
+
+    /** Returns the quoted command that continues a restore. */
+    public static String restoreCommand(RestoreState state) {
+        return "'daybook cluster restore %s --yes'".formatted(state.isInPlace() ? "--in-place" : "FILE");
     }
 
     /** Prepares a reconciliation of {@code namespaces}, and of those below the default stream root. */

@@ -19,6 +19,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.namespace.StreamName;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,6 +32,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +46,23 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Loads a backup of the metadata into an empty ZooKeeper, and adds the newer records that the bookies hold to their streams. Prints what has become of each newer ledger.",
+            "With --in-place, does the same for a ZooKeeper that was started from a copy of its own files.",
             "Exits with 7 while streams are held, which means that they reject writers. Run the command again to continue."
         },
         footer = {"", "Example: daybook cluster restore metadata.backup --dry-run"})
 public final class RestoreCommand extends ConnectedCommand {
     private static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
 
-    @Parameters(paramLabel = "FILE", description = "the file from 'cluster backup', or - for standard input")
-    private Path file = Path.of("-");
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "0..1",
+            description = "the file from 'cluster backup', or - for standard input")
+    private @Nullable Path file;
+
+    @Option(
+            names = "--in-place",
+            description = "load no file, because ZooKeeper's own data directories have been restored")
+    private boolean inPlace;
 
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
@@ -83,6 +94,9 @@ public final class RestoreCommand extends ConnectedCommand {
 
     @Override
     protected void check() {
+        if (inPlace == (file != null)) {
+            throw new CommandFailure(ExitCode.USAGE, "specify either a FILE or --in-place");
+        }
         Stream.concat(bookies.stream(), decommissioned.stream())
                 .forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
         if (loadOnly && (wait != null || !bookies.isEmpty() || !decommissioned.isEmpty() || acceptDataLoss)) {
@@ -94,7 +108,30 @@ public final class RestoreCommand extends ConnectedCommand {
 
     @Override
     protected int run(Connection connection) {
-        try (FileChannel channel = open()) {
+        return file == null ? restoreInPlace(connection) : restore(connection, file);
+    }
+
+    private int restoreInPlace(Connection connection) {
+        RestoreState state = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
+        boolean held = state != null && state.hasHeldInPlace();
+        if (!held) {
+            if (!confirm.proceed("hold all streams and fence their current writers")) {
+                return ExitCode.OK;
+            }
+            try (RepairAccess access = connection.retryingRepairs()) {
+                BackupCalls.reconciliation(
+                                connection, access, List.of(), client.read().streams())
+                        .holdInPlace()
+                        .join();
+            }
+            System.err.println("the streams are held");
+        }
+        return reconcile(connection, Map.of(), List.of(), !held);
+    }
+
+    private int restore(Connection connection, Path file) {
+        try (FileChannel channel = open(file)) {
             BackupSummary backup = BackupFormat.verify(fromStart(channel));
             System.err.println("verified the backup of " + backup.describe());
             BackupLoader loader = new BackupLoader(connection.store(), connection.uri(), backup, connection.loop());
@@ -111,27 +148,23 @@ public final class RestoreCommand extends ConnectedCommand {
                         BackupCalls.reporter(connection.loop().clock())));
             }
             System.err.println("the backup is loaded");
-            if (loadOnly) {
-                System.err.println("streams reject writers until you run the command without --load-only");
-                return ExitCode.OK;
-            }
-            return reconcile(connection, backup, target != Target.LOADED);
+            return reconcile(connection, backup.incarnations(), backup.namespaces(), target != Target.LOADED);
         } catch (IOException failure) {
             throw new CommandFailure(
                     failure instanceof NoSuchFileException ? ExitCode.NOT_FOUND : ExitCode.FAILED,
                     "cannot restore from %s: %s"
-                            .formatted(fromStandardInput() ? "standard input" : file, FileReason.of(failure)),
+                            .formatted(isStandardInput(file) ? "standard input" : file, FileReason.of(failure)),
                     failure);
         }
     }
 
-    private boolean fromStandardInput() {
+    private static boolean isStandardInput(Path file) {
         return file.toString().equals("-");
     }
 
     /** Opens the backup. It is read twice, so standard input is copied to a temporary file, which has mode 600. */
-    private FileChannel open() throws IOException {
-        if (!fromStandardInput()) {
+    private static FileChannel open(Path file) throws IOException {
+        if (!isStandardInput(file)) {
             return FileChannel.open(file);
         }
         FileChannel copy = FileChannel.open(
@@ -152,7 +185,12 @@ public final class RestoreCommand extends ConnectedCommand {
         return Channels.newInputStream(channel.position(0));
     }
 
-    private int reconcile(Connection connection, BackupSummary backup, boolean justLoaded) {
+    private int reconcile(
+            Connection connection, Map<BookieId, Long> incarnations, List<String> namespaces, boolean justLoaded) {
+        if (loadOnly) {
+            System.err.println("streams reject writers until you run the command without --load-only");
+            return ExitCode.OK;
+        }
         Loop loop = connection.loop();
         ClusterLayout cluster = connection.layout();
         if (!new RestoreReports(connection.store(), cluster)
@@ -163,7 +201,7 @@ public final class RestoreCommand extends ConnectedCommand {
         }
         boolean dryRun = !confirm.proceed("fence the newer ledgers and add them to their streams");
         RestoreOptions options = new RestoreOptions(
-                backup.incarnations(),
+                incarnations,
                 bookies.stream().map(BookieId::new).toList(),
                 decommissioned.stream().map(BookieId::new).toList(),
                 Objects.requireNonNullElse(wait, DEFAULT_WAIT),
@@ -175,10 +213,7 @@ public final class RestoreCommand extends ConnectedCommand {
             findings = BackupCalls.reconcile(
                     connection,
                     BackupCalls.reconciliation(
-                            connection,
-                            access,
-                            backup.namespaces(),
-                            client.read().streams()),
+                            connection, access, namespaces, client.read().streams()),
                     options);
         }
         List<LedgerOutcome> outcomes = findings.outcomes();

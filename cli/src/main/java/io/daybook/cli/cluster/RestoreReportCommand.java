@@ -77,7 +77,8 @@ final class RestoreReportCommand extends ConnectedCommand {
         RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
                 .join();
         if (restore != null && !restore.reconciled()) {
-            System.err.println("streams are still held; finish the restore with 'daybook cluster restore FILE --yes'");
+            System.err.println(
+                    "streams are still held; finish the restore with " + BackupCalls.restoreCommand(restore));
             return;
         }
         try (RepairAccess access = connection.retryingRepairs()) {

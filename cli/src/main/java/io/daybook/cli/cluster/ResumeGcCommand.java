@@ -51,7 +51,8 @@ final class ResumeGcCommand extends ConnectedCommand {
         if (restore != null && !restore.reconciled()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "streams are still held, and garbage collection would delete their newer records; finish the restore with 'daybook cluster restore FILE --yes' first");
+                    "streams are still held, and garbage collection would delete their newer records; finish the restore with %s first"
+                            .formatted(BackupCalls.restoreCommand(restore)));
         }
         reports.forEach(report -> requireComplete(connection, report.value()));
         verifyUnassigned(connection, reports);
@@ -81,7 +82,7 @@ final class ResumeGcCommand extends ConnectedCommand {
         if (!findings.needed().isEmpty() && !acceptDataLoss) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "garbage collection would delete the only copies of records; start the bookies that do not respond and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
+                    "garbage collection would delete the only copies of records; start the bookies that do not respond and run 'daybook cluster restore-report --repair' (or 'daybook cluster restore --in-place' if ZooKeeper's own files were restored), or accept the loss with --accept-data-loss");
         }
     }
 

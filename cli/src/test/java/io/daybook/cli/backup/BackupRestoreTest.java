@@ -202,6 +202,38 @@ class BackupRestoreTest {
     }
 
     @Test
+    void restoresTheSegmentsThatACopyOfZooKeepersFilesLacks() throws Exception {
+        startCluster(2);
+        try (Daybook daybook = Daybook.connect(uri)) {
+            daybook.create("s", TWO_COPIES);
+            write(daybook, "s", 0, 5);
+            Path original = directory.resolve("original");
+            try (Stream<Path> files = Files.walk(original)) {
+                for (Path each : files.toList()) {
+                    Files.copy(each, directory.resolve("copy").resolve(original.relativize(each)));
+                }
+            }
+            write(daybook, "s", 5, 10);
+        }
+        bookies.stream().map(BookieProcess::crash).toList().forEach(CompletableFuture::join);
+        bookies.clear();
+        zooKeeper.close();
+        startZooKeeper("copy");
+
+        run("restore", "--yes").assertFailed(ExitCode.USAGE, "either a FILE or --in-place");
+        assertThat(run("restore", "--in-place", "--yes").err()).contains("no bookie has detected");
+        startBookies(0, 2);
+        assertThat(run("restore", "--in-place", "--load-only", "--yes").code()).isEqualTo(ExitCode.OK);
+        assertThat(run("resume-gc", "--yes").err()).contains("cluster restore --in-place --yes");
+        CommandOutcome restored = run("restore", "--in-place", "--yes");
+
+        assertThat(restored.code()).as(restored.err()).isEqualTo(ExitCode.OK);
+        try (Daybook daybook = Daybook.connect(uri)) {
+            assertContinues(daybook, "s", 10);
+        }
+    }
+
+    @Test
     void enablesMergingOnlyWhenNoProxyLacksIt() {
         startCluster(0);
         try (Daybook daybook = Daybook.connect(uri);

@@ -25,10 +25,12 @@ public final class RestoreReports {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
+    private final ClusterLayout layout;
     private final String parent;
 
     public RestoreReports(MetaStore store, ClusterLayout layout) {
         this.store = store;
+        this.layout = layout;
         this.writes = new ConditionalWrites(store);
         this.parent = layout.ownRoot() + "/restored";
     }
@@ -46,7 +48,17 @@ public final class RestoreReports {
     /** Stops garbage collection in the whole cluster, and creates an incomplete report for {@code bookie}. */
     public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
         return writes.ensure(parent, loop)
-                .thenCompose(created -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
+                .thenCompose(created -> forgetFinishedRestore(loop))
+                .thenCompose(forgotten -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
+    }
+
+    /** The restored files may have been copied just after a restore in place, whose command would now hold no stream. */
+    private Promise<Void> forgetFinishedRestore(Loop loop) {
+        RestoreState finished = new RestoreState(RestoreState.IN_PLACE, true);
+        return writes.update(
+                RestoreState.path(layout),
+                node -> finished.equals(RestoreState.decode(node)) ? new RestoreState("", true).encode() : null,
+                loop);
     }
 
     /** Creates or replaces a report. Fails with NO_NODE if collection has been resumed. */
@@ -94,7 +106,13 @@ public final class RestoreReports {
         reviewed.forEach(
                 report -> deletions.add(new Op.Delete(path(report.value().bookie()), report.version())));
         deletions.add(new Op.Delete(parent, MetaStore.ANY_VERSION));
-        return writes.multi(deletions, parent, node -> node == null, loop);
+        return RestoreState.read(store, layout, loop).thenCompose(state -> {
+            // The next restore in place must not look like a repetition of this one.
+            if (state != null && state.isInPlace()) {
+                deletions.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
+            }
+            return writes.multi(deletions, parent, node -> node == null, loop);
+        });
     }
 
     private String path(BookieId bookie) {

@@ -75,8 +75,8 @@ public final class ClusterBinding {
         this.loop = loop;
     }
 
-    /** Clusters of very old BookKeeper releases have no instance id. */
-    private static String idOf(ClusterLayout cluster) {
+    /** Returns the id to which namespaces are bound. Clusters of very old BookKeeper releases have no instance id. */
+    public static String idOf(ClusterLayout cluster) {
         return Objects.requireNonNullElse(
                 cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
     }

@@ -5,6 +5,7 @@ import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.ledger.BookieId;
+import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.AllowedWriters;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes a backup, loses all metadata at any later time, and follows the restore procedure of the manual. Writers keep
@@ -31,16 +33,18 @@ final class BackupRestore {
     private final Catalog catalog;
     private final RestoreTool tool;
     private final byte[] file;
+    private final SimMetadata.@Nullable Backup zooKeeperFiles;
     private final Map<StreamId, Long> heads = new HashMap<>();
     private Map<BookieId, Long> incarnations = Map.of();
 
-    /** Takes the backup. */
-    BackupRestore(SimCluster cluster, Catalog catalog) {
+    /** Takes the backup, or copies ZooKeeper's own files if they are to be restored {@code inPlace}. */
+    BackupRestore(SimCluster cluster, Catalog catalog, boolean inPlace) {
         this.cluster = cluster;
         this.world = cluster.world();
         this.catalog = catalog;
         this.tool = new RestoreTool(cluster);
-        this.file = tool.backUp();
+        this.zooKeeperFiles = inPlace ? world.metadata().backup() : null;
+        this.file = inPlace ? new byte[0] : tool.backUp();
     }
 
     /** Returns the heads of the streams when the metadata was lost. */
@@ -50,6 +54,9 @@ final class BackupRestore {
 
     /** Replaces the metadata store with an empty one, and loads the backup after a while. */
     void loseAndLoad(Duration outage) {
+        if (zooKeeperFiles != null) {
+            world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+        }
         world.metadata().outage(true);
         catalog.streams()
                 .values()
@@ -58,10 +65,24 @@ final class BackupRestore {
                         Objects.requireNonNull(cluster.stored(stream)).getHead()));
         Catalog.NAMES.forEach(catalog::beginChange);
         world.tolerate(MetadataRestore::isRejectedChange);
+        if (zooKeeperFiles != null) {
+            restoreInPlace(zooKeeperFiles, outage);
+            return;
+        }
         cluster.loseMetadata();
         world.metadata().outage(false);
         world.runFor(outage);
         incarnations = tool.load(file).incarnations();
+    }
+
+    /** The procedure stops the proxies until the streams are held. */
+    private void restoreInPlace(SimMetadata.Backup files, Duration untilCommand) {
+        cluster.proxies().forEach(ClusterProxy::suspend);
+        world.metadata().restore(files);
+        world.metadata().outage(false);
+        world.runFor(untilCommand);
+        tool.holdInPlace();
+        cluster.proxies().forEach(ClusterProxy::resume);
     }
 
     /** Runs the command once, and names the bookies that were drained. */

@@ -54,7 +54,7 @@ final class ClusterRun {
     /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
 
-    /** Whether ZooKeeper's own files are restored, instead of a backup. */
+    /** Whether ZooKeeper's own files are restored while the proxies keep running, against the procedure. */
     private final boolean restoresFiles;
 
     private @Nullable MetadataRestore restored;
@@ -66,7 +66,7 @@ final class ClusterRun {
         this.cluster = new SimCluster(world);
         this.operator = new Operator(cluster, catalog);
         this.restoreStep = random.flip() ? random.below(STEPS) : -1;
-        this.restoresFiles = restoreStep >= 0 && random.below(4) == 0;
+        this.restoresFiles = restoreStep >= 0 && random.below(8) == 0;
         this.faults = new ClusterFaults(cluster, !restoresFiles);
         this.storage = new StorageChecks(cluster);
         this.poller = new NamePoller(cluster, catalog);
@@ -163,7 +163,7 @@ final class ClusterRun {
         if (random.below(6) == 0) {
             pauseDuringMerge();
         }
-        BackupRestore restore = new BackupRestore(cluster, catalog);
+        BackupRestore restore = new BackupRestore(cluster, catalog, random.below(3) == 0);
         for (long steps = random.between(0, 12); steps > 0; steps--) {
             step(Duration.ofSeconds(20));
             if (random.below(4) == 0) {
@@ -324,6 +324,10 @@ final class ClusterRun {
         restore.checkIds(faults.victim());
         restore.checkCopies(faults.victim());
         RestoreTool tool = new RestoreTool(cluster);
+        if (random.flip()) {
+            tool.holdInPlace();
+            world.runFor(POLL_INTERVAL.multipliedBy(6));
+        }
         tool.reconcile(RestoreOptions.immediate(false));
         operator.deleteNewerStreams();
         tool.resumeCollection();

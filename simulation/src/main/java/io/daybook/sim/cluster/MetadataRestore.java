@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the metadata store's own files, restores them later, and checks how the bookies treat the ledgers that are missing from
+ * Copies the metadata store's own files, restores them later without stopping the proxies, and checks how the bookies treat the ledgers that are missing from
  * the backup.
  */
 final class MetadataRestore {

@@ -92,6 +92,12 @@ final class RestoreTool {
         return summary;
     }
 
+    /** Holds the streams after ZooKeeper's own files were restored. */
+    void holdInPlace() {
+        withReconciliation(
+                reconciliation -> world.await(reconciliation.holdInPlace().thenApply(done -> true)));
+    }
+
     Findings reconcile(RestoreOptions options) {
         return withReconciliation(reconciliation -> {
             Findings findings = world.await(reconciliation.run(options));

@@ -85,7 +85,9 @@ class RestoreTest {
     /** What is restored: a backup, or the files of ZooKeeper. */
     enum Source {
         BACKUP,
-        FILES
+        /** The files, without {@code cluster restore --in-place}. */
+        FILES,
+        IN_PLACE
     }
 
     private final SimWorld world = new SimWorld(1);
@@ -653,6 +655,108 @@ class RestoreTest {
                 .isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void restoresTheSegmentsThatZooKeepersFilesLack(boolean repeated) {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.IN_PLACE);
+        writeSegment(5, 10);
+        writeSegment(10, 15);
+
+        loss.run();
+        reconcile();
+        if (repeated) {
+            tool.holdInPlace();
+            world.runFor(Duration.ofSeconds(30));
+            reconcile();
+        }
+
+        assertThat(offsetOfNewCursor("c")).isEqualTo(5);
+        writeSegment(15, 16);
+        resumeCollection();
+        checkRecords(0, 16);
+    }
+
+    @Test
+    void keepsTheRecordsThatWereAppendedBeforeTheStreamsWereHeld() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.FILES);
+        for (int offset = 5; offset < 20; offset += 5) {
+            writeSegment(offset, offset + 5);
+        }
+        loss.run();
+        startClients();
+        writeSegment(5, 7);
+
+        tool.holdInPlace();
+        world.runFor(Duration.ofSeconds(30));
+        Findings findings = reconcile();
+
+        assertThat(findings.count(LedgerOutcome.KEPT)).isEqualTo(3);
+        assertThat(tool.neededLedgers()).as("why resume-gc refuses").isNotEmpty();
+        assertThat(stored().getShortenedEnd()).isEqualTo(5);
+        writeSegment(7, 8);
+        checkRecords(0, 8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void restoresTheSegmentsOfAStreamThatAWriterHasOpenedBeforeItWasHeld(boolean withSegment) {
+        world.await(namespace.create("s", PLAIN));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 5);
+        Runnable loss = backUp(Source.FILES);
+        writeSegment(5, 10);
+        writeSegment(10, 15);
+        loss.run();
+        startClients();
+        if (withSegment) {
+            world.await(world.await(namespace.openWriter("s", WriterOptions.takingOver()))
+                    .barrier());
+            assertThat(stored().getSegmentsCount()).isEqualTo(2);
+        } else {
+            writeSegment(5, 5);
+        }
+
+        tool.holdInPlace();
+        world.runFor(Duration.ofSeconds(30));
+        reconcile();
+
+        writeSegment(15, 16);
+        resumeCollection();
+        checkRecords(0, 16);
+    }
+
+    @Test
+    void restoresInPlaceFilesThatWereCopiedDuringAnEarlierRestore() {
+        world.await(namespace.create("s", PLAIN));
+        for (int offset = 0; offset < 10; offset += 5) {
+            Runnable loss = backUp(Source.IN_PLACE);
+            writeSegment(offset, offset + 5);
+            loss.run();
+            reconcile();
+        }
+
+        checkRecords(0, 10);
+    }
+
+    @Test
+    void restoresInPlaceANamespaceOfWhichTheFilesHaveNoLedger() {
+        world.await(namespace.create("s", PLAIN));
+        Runnable loss = backUp(Source.FILES);
+        writeSegment(0, 5);
+        loss.run();
+
+        tool.withNamespaces(List.of(), first -> world.await(first.holdInPlace().thenApply(done -> true)));
+        world.runFor(Duration.ofSeconds(30));
+        tool.withNamespaces(List.of(), second -> world.await(second.run(RestoreOptions.immediate(false))));
+
+        startClients();
+        checkRecords(0, 5);
+    }
+
     @Test
     void findsANamespaceBelowAnotherRootByItsLedgers() {
         world.await(namespace.create("s", PLAIN));
@@ -823,7 +927,7 @@ class RestoreTest {
             application.kill();
             cluster.proxies().forEach(proxy -> proxy.node().kill());
             world.metadata().outage(true);
-            if (source == Source.FILES) {
+            if (source != Source.BACKUP) {
                 world.metadata().restore(files);
             } else {
                 cluster.loseMetadata();
@@ -831,6 +935,9 @@ class RestoreTest {
             world.metadata().outage(false);
             if (source == Source.BACKUP) {
                 tool.load(file);
+            } else if (source == Source.IN_PLACE) {
+                world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+                tool.holdInPlace();
             }
             world.runFor(Duration.ofSeconds(30));
         };
@@ -851,6 +958,7 @@ class RestoreTest {
 
     private void startClients() {
         startProxies();
+        application.kill();
         application.restart();
         namespace = world.await(cluster.connect(application)).namespace();
     }

@@ -177,6 +177,29 @@ public final class RestoreMutations {
                 : OptionalLong.empty();
     }
 
+    /** Turns the last segments of a held stream, which are fenced and have no records, into garbage. */
+    public static Mutation dropEmpty(List<SegmentInfo> last, long garbageNotBefore) {
+        return new Restoring(
+                "drop-empty",
+                current -> isHeld(current) && current.segments().containsAll(last),
+                current -> Collections.disjoint(current.segments(), last),
+                current -> current.with(next -> {
+                    next.segments.removeAll(last);
+                    last.forEach(
+                            segment -> next.garbage.add(new GarbageLedger(segment.ledger(), garbageNotBefore, false)));
+                }));
+    }
+
+    /** Records that a held stream has given the offsets from {@code offset} on to other records than before the restore. */
+    public static Mutation markShortened(long offset) {
+        return new Restoring(
+                "mark-shortened",
+                RestoreMutations::isHeld,
+                current -> shortenedEnd(current).orElse(Long.MAX_VALUE) <= offset,
+                current -> current.with(next -> next.stored =
+                        current.stored().toBuilder().setShortenedEnd(offset).build()));
+    }
+
     /**
      * Opens the stream to writers, with an epoch and segment numbers above the highest ones on the bookies.
      *
@@ -200,7 +223,7 @@ public final class RestoreMutations {
                                     + 1);
                     StreamRecord.Builder stored = current.stored().toBuilder();
                     stored.getConfigBuilder().setWriters(AllowedWriters.ANY);
-                    if (shortened) {
+                    if (shortened && !stored.hasShortenedEnd()) {
                         stored.setShortenedEnd(Math.max(current.endOfEnded(), current.head()));
                     }
                     next.stored = stored.build();
