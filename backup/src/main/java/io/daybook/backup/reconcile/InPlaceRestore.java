@@ -38,17 +38,18 @@ final class InPlaceRestore {
         this.loop = loop;
     }
 
-    /** Asks all bookies for new reports, and holds the streams. Fails if no bookie has detected a restore. */
-    Promise<Void> begin(Collection<String> namespaces) {
+    /** Asks all bookies for new reports, and holds the streams. Fails if no bookie has detected a restore, unless {@code forced}. */
+    Promise<Void> begin(Collection<String> namespaces, boolean forced) {
         String own = store.cluster().ownRoot();
         return new RestoreReports(store, store.cluster())
                 .collectionStopped(loop)
                 .thenCompose(
-                        stopped -> stopped
-                                ? record(RestoreState.HOLDING)
+                        stopped -> stopped || forced
+                                ? writes.ensure(own + "/restored", loop)
+                                        .thenCompose(done -> record(RestoreState.HOLDING))
                                 : loop.<Void>failed(
                                         new StreamException.Invalid(
-                                                "no bookie has detected restored metadata, or the restore is finished; if the bookies are down or have just started, run the command again when they are up")))
+                                                "no bookie has detected restored metadata, or the restore is finished; run the command again when the bookies are up, or add --accept-data-loss if they have lost their disks")))
                 // The copy may contain the reports of an earlier restore.
                 .thenCompose(done -> deleteChildren(own + "/restored"))
                 // A bookie that misses its heartbeat reports again.

@@ -95,8 +95,10 @@ public final class Reconciliation {
     /**
      * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has
      * done that already. Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
+     *
+     * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */
-    public Promise<Void> holdInPlace() {
+    public Promise<Void> holdInPlace(boolean forced) {
         return Async.on(loop, () -> RestoreState.read(store, store.cluster(), loop))
                 .thenCompose(state -> {
                     if (state != null && state.hasHeldInPlace()) {
@@ -108,7 +110,7 @@ public final class Reconciliation {
                     }
                     return ledgers.list(loop)
                             .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
-                            .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces));
+                            .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces, forced));
                 });
     }
 

@@ -122,7 +122,7 @@ public final class RestoreCommand extends ConnectedCommand {
             try (RepairAccess access = connection.retryingRepairs()) {
                 BackupCalls.reconciliation(
                                 connection, access, List.of(), client.read().streams())
-                        .holdInPlace()
+                        .holdInPlace(acceptDataLoss)
                         .join();
             }
             System.err.println("the streams are held");

@@ -81,7 +81,9 @@ final class BackupRestore {
         world.metadata().restore(files);
         world.metadata().outage(false);
         world.runFor(untilCommand);
-        tool.holdInPlace();
+        // Only a bookie that still has its disks can detect the restore.
+        tool.holdInPlace(cluster.bookies().stream()
+                .allMatch(bookie -> bookie.isRetired() || !bookie.node().alive()));
         cluster.proxies().forEach(ClusterProxy::resume);
     }
 

@@ -94,8 +94,13 @@ final class RestoreTool {
 
     /** Holds the streams after ZooKeeper's own files were restored. */
     void holdInPlace() {
+        holdInPlace(false);
+    }
+
+    /** With {@code forced}, does so even if no bookie has detected the restore. */
+    void holdInPlace(boolean forced) {
         withReconciliation(
-                reconciliation -> world.await(reconciliation.holdInPlace().thenApply(done -> true)));
+                reconciliation -> world.await(reconciliation.holdInPlace(forced).thenApply(done -> true)));
     }
 
     Findings reconcile(RestoreOptions options) {

@@ -743,13 +743,31 @@ class RestoreTest {
     }
 
     @Test
+    void reportsTheLossInPlaceIfNoBookieCanDetectTheRestore() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        Runnable loss = backUp(Source.FILES);
+        cluster.bookies().forEach(ClusterBookie::wipe);
+        loss.run();
+        cluster.bookies().forEach(bookie -> bookie.node().restart());
+        world.runFor(Duration.ofSeconds(30));
+
+        tool.holdInPlace(true);
+        world.runFor(Duration.ofSeconds(30));
+
+        assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
+                .isOne();
+    }
+
+    @Test
     void restoresInPlaceANamespaceOfWhichTheFilesHaveNoLedger() {
         world.await(namespace.create("s", PLAIN));
         Runnable loss = backUp(Source.FILES);
         writeSegment(0, 5);
         loss.run();
 
-        tool.withNamespaces(List.of(), first -> world.await(first.holdInPlace().thenApply(done -> true)));
+        tool.withNamespaces(
+                List.of(), first -> world.await(first.holdInPlace(false).thenApply(done -> true)));
         world.runFor(Duration.ofSeconds(30));
         tool.withNamespaces(List.of(), second -> world.await(second.run(RestoreOptions.immediate(false))));
 
