@@ -49,7 +49,7 @@ final class InPlaceRestore {
                                         .thenCompose(done -> record(RestoreState.HOLDING))
                                 : loop.<Void>failed(
                                         new StreamException.Invalid(
-                                                "no bookie has detected restored metadata, or the restore is finished; run the command again when the bookies are up, or add --accept-data-loss if they have lost their disks")))
+                                                "no bookie has detected restored metadata; after 'daybook cluster resume-gc' nothing is left to do; otherwise run the command again when the bookies are up, or add --accept-data-loss if they have lost their disks")))
                 // The copy may contain the reports of an earlier restore.
                 .thenCompose(done -> deleteChildren(own + "/restored"))
                 // A bookie that misses its heartbeat reports again.

@@ -58,7 +58,7 @@ record SegmentChoice(
             } else if (each.listed() == null && !fits(stream, each, continued, inPlace)) {
                 foreign.put(
                         each.ledger(),
-                        continued ? "the stream has continued without it" : "an earlier restore has left it out");
+                        continued ? "the stream accepts writers without it" : "an earlier restore has left it out");
             } else if (each.isReplacement()) {
                 replacements.add(each);
             } else {

@@ -69,6 +69,7 @@ final class RestoreReportCommand extends ConnectedCommand {
             reassign(connection, reports);
         }
         System.err.println("the metadata was restored from a backup, and garbage collection is stopped;"
+                + " finish 'daybook cluster restore' (with --in-place if ZooKeeper's own files were restored),"
                 + " salvage what you need, then run 'daybook cluster resume-gc'");
         return ExitCode.PROBLEMS;
     }

@@ -82,7 +82,7 @@ final class ResumeGcCommand extends ConnectedCommand {
         if (!findings.needed().isEmpty() && !acceptDataLoss) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "garbage collection would delete the only copies of records; start the bookies that do not respond and run 'daybook cluster restore-report --repair' (or 'daybook cluster restore --in-place' if ZooKeeper's own files were restored), or accept the loss with --accept-data-loss");
+                    "garbage collection would delete the only copies of records; if ZooKeeper's own files were restored, run 'daybook cluster restore --in-place'; otherwise start any bookies that are down and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
         }
     }
 
