@@ -66,7 +66,8 @@ final class AutoRecoveryTest {
     void doesNotReplaceBookieDuringMaintenance() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(5));
                 RepairBench bench = new RepairBench(cluster.uri())) {
-            LedgerId ledger = bench.sealed(Replication.DEFAULT, 7);
+            // An add that the crash interrupted would keep the ledger marked until the maintenance ends.
+            LedgerId ledger = bench.sealed(new Replication(3, 3, 3), 7);
             List<BookieId> bookies = bench.record(ledger).lastFragment().bookies();
             BookieId inMaintenance = bookies.get(0);
             BookieId lost = bookies.get(1);
