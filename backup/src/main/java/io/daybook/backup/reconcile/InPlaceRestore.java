@@ -17,11 +17,11 @@ import io.daybook.stream.metadata.RestoreMutations;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 
 /**
- * Prepares a cluster whose ZooKeeper was started from a copy of its own files for a {@link Reconciliation}, by giving it
- * the state that follows the load of a backup. The {@link RestoreState} makes an interrupted run start again, and
- * keeps garbage collection stopped until then.
+ * Gives a cluster whose ZooKeeper was started from a copy of its own files the state that follows the load of a backup.
+ * Every run holds all streams, because the copy may itself have been taken during such a restore.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -38,28 +38,32 @@ final class InPlaceRestore {
         this.loop = loop;
     }
 
-    /** Asks all bookies for new reports, and holds the streams. Fails if no bookie has detected a restore, unless {@code forced}. */
-    Promise<Void> begin(Collection<String> namespaces, boolean forced) {
+    /**
+     * Asks all bookies for new reports, and holds the streams.
+     *
+     * @param repeated whether this restore has begun before
+     * @param forced whether to proceed although no bookie has detected a restore
+     */
+    Promise<Void> begin(Collection<String> namespaces, boolean repeated, boolean forced) {
         String own = store.cluster().ownRoot();
+        byte[] state = new RestoreState(RestoreState.IN_PLACE, false).encode();
         return new RestoreReports(store, store.cluster())
                 .collectionStopped(loop)
-                .thenCompose(
-                        stopped -> stopped || forced
-                                ? writes.ensure(own + "/restored", loop)
-                                        .thenCompose(done -> record(RestoreState.HOLDING))
-                                : loop.<Void>failed(
-                                        new StreamException.Invalid(
-                                                "no bookie has detected restored metadata; after 'daybook cluster resume-gc' nothing is left to do; otherwise run the command again when the bookies are up, or add --accept-data-loss if they have lost their disks")))
+                .thenCompose(stopped ->
+                        stopped || forced ? writes.ensure(own + "/restored", loop) : loop.<Void>failed(undetected()))
+                .thenCompose(done -> writes.update(RestoreState.path(store.cluster()), node -> state, loop))
                 // The copy may contain the reports of an earlier restore.
                 .thenCompose(done -> deleteChildren(own + "/restored"))
-                // A bookie that misses its heartbeat reports again.
+                // A bookie whose heartbeat node is missing reports again.
                 .thenCompose(done -> deleteChildren(own + "/heartbeats"))
-                .thenCompose(done -> Async.forEach(loop, namespaces, 1, this::hold))
-                .thenCompose(done -> record(RestoreState.IN_PLACE));
+                .thenCompose(done -> Async.forEach(loop, namespaces, 1, namespace -> hold(namespace, repeated)));
     }
 
-    private Promise<Void> record(String phase) {
-        return writes.update(RestoreState.path(store.cluster()), node -> new RestoreState(phase, false).encode(), loop);
+    private static StreamException undetected() {
+        return new StreamException.Invalid(
+                "no bookie has detected restored metadata; after 'daybook cluster resume-gc' nothing is left to do;"
+                        + " otherwise run the command again when the bookies are up,"
+                        + " or add --accept-data-loss if they have lost their disks");
     }
 
     private Promise<Void> deleteChildren(String parent) {
@@ -76,7 +80,8 @@ final class InPlaceRestore {
     }
 
     /** Holds the streams of one namespace. */
-    Promise<Void> hold(String namespace) {
+    Promise<Void> hold(String namespace, boolean repeated) {
+        UnaryOperator<byte[]> hold = repeated ? RestoreMutations::holdAgain : RestoreMutations::hold;
         NamespaceLayout layout = new NamespaceLayout(namespace);
         return new TreeReader(store, loop)
                 .streams(layout)
@@ -85,8 +90,6 @@ final class InPlaceRestore {
                         ids,
                         PARALLELISM,
                         id -> writes.update(
-                                layout.stream(id),
-                                node -> node == null ? null : RestoreMutations.hold(node.data()),
-                                loop)));
+                                layout.stream(id), node -> node == null ? null : hold.apply(node.data()), loop)));
     }
 }

@@ -93,24 +93,22 @@ public final class Reconciliation {
     }
 
     /**
-     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has
-     * done that already. Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
+     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files.
+     * Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
      *
      * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */
     public Promise<Void> holdInPlace(boolean forced) {
         return Async.on(loop, () -> RestoreState.read(store, store.cluster(), loop))
                 .thenCompose(state -> {
-                    if (state != null && state.hasHeldInPlace()) {
-                        return loop.completed(null);
-                    }
                     if (state != null && !state.isInPlace() && !state.reconciled()) {
                         throw new StreamException.Invalid(
                                 "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");
                     }
                     return ledgers.list(loop)
                             .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
-                            .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces, forced));
+                            .thenCompose(done -> new InPlaceRestore(store, loop)
+                                    .begin(namespaces, state != null && state.isInPlace(), forced));
                 });
     }
 
@@ -190,7 +188,7 @@ public final class Reconciliation {
                                 clock,
                                 loop,
                                 options,
-                                state != null && state.hasHeldInPlace() && !state.reconciled())))
+                                state != null && state.isInPlace() && !state.reconciled())))
                 .thenCompose(context -> unreferencedLedgers(context.probe())
                         .thenCompose(ids -> identify(ids, context.probe()))
                         .thenCompose(done -> holdFurtherNamespaces(context))
@@ -211,7 +209,7 @@ public final class Reconciliation {
                 .distinct()
                 .toList();
         namespaces.addAll(further);
-        return Async.forEach(loop, further, 1, new InPlaceRestore(store, loop)::hold);
+        return Async.forEach(loop, further, 1, path -> new InPlaceRestore(store, loop).hold(path, false));
     }
 
     private Promise<Void> reconcileKnown(ReconciliationContext context, boolean all) {

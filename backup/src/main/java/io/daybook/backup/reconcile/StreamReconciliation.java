@@ -100,7 +100,7 @@ final class StreamReconciliation {
                         .orElse(null);
     }
 
-    /** Returns the segments from the first one that has overtaken a ledger on. */
+    /** Returns the first segment that has overtaken a ledger, and all later segments. */
     private List<SegmentInfo> lateSegments() {
         long first = unlisted.stream()
                 .map(this::overtaker)
@@ -113,7 +113,7 @@ final class StreamReconciliation {
                 .toList();
     }
 
-    /** Finds out whether {@code segments} certainly have no records, and fences them unless this is a dry run. */
+    /** Finds out whether {@code segments} have no records, apart from any whose loss is accepted. Fences them unless this is a dry run. */
     private Promise<Boolean> areEmpty(List<SegmentInfo> segments) {
         if (segments.isEmpty() || segments.stream().anyMatch(SegmentInfo::ended)) {
             return loop.completed(false);

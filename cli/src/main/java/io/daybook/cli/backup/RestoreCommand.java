@@ -99,7 +99,8 @@ public final class RestoreCommand extends ConnectedCommand {
         }
         Stream.concat(bookies.stream(), decommissioned.stream())
                 .forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
-        if (loadOnly && (wait != null || !bookies.isEmpty() || !decommissioned.isEmpty() || acceptDataLoss)) {
+        if (loadOnly
+                && (wait != null || !bookies.isEmpty() || !decommissioned.isEmpty() || (acceptDataLoss && !inPlace))) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--wait, --bookie, --decommissioned and --accept-data-loss apply to the reconciliation, which --load-only skips");
@@ -114,11 +115,11 @@ public final class RestoreCommand extends ConnectedCommand {
     private int restoreInPlace(Connection connection) {
         RestoreState state = RestoreState.read(connection.store(), connection.layout(), connection.loop())
                 .join();
-        boolean held = state != null && state.hasHeldInPlace();
-        if (!held) {
-            if (!confirm.proceed("hold all streams and fence their current writers")) {
-                return ExitCode.OK;
-            }
+        boolean holds = confirm.proceed("hold all streams and fence their current writers");
+        if (!holds && (state == null || !state.isInPlace())) {
+            return ExitCode.OK;
+        }
+        if (holds) {
             try (RepairAccess access = connection.retryingRepairs()) {
                 BackupCalls.reconciliation(
                                 connection, access, List.of(), client.read().streams())
@@ -127,7 +128,7 @@ public final class RestoreCommand extends ConnectedCommand {
             }
             System.err.println("the streams are held");
         }
-        return reconcile(connection, Map.of(), List.of(), !held);
+        return reconcile(connection, Map.of(), List.of(), holds);
     }
 
     private int restore(Connection connection, Path file) {

@@ -48,17 +48,7 @@ public final class RestoreReports {
     /** Stops garbage collection in the whole cluster, and creates an incomplete report for {@code bookie}. */
     public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
         return writes.ensure(parent, loop)
-                .thenCompose(created -> forgetFinishedRestore(loop))
-                .thenCompose(forgotten -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
-    }
-
-    /** The restored files may have been copied just after a restore in place, whose command would now hold no stream. */
-    private Promise<Void> forgetFinishedRestore(Loop loop) {
-        RestoreState finished = new RestoreState(RestoreState.IN_PLACE, true);
-        return writes.update(
-                RestoreState.path(layout),
-                node -> finished.equals(RestoreState.decode(node)) ? new RestoreState("", true).encode() : null,
-                loop);
+                .thenCompose(created -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
     }
 
     /** Creates or replaces a report. Fails with NO_NODE if collection has been resumed. */

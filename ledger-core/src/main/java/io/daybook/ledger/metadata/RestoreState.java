@@ -9,14 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records from which backup a cluster was restored. The format is described in docs/formats/metadata.md.
  *
- * @param checksum the checksum of the backup, or a constant of this class if ZooKeeper's own files were restored
+ * @param checksum the checksum of the backup, or {@link #IN_PLACE}
  * @param reconciled whether all streams have been reconciled with the bookies
  */
 public record RestoreState(String checksum, boolean reconciled) {
-    /** Stands for the checksum until all streams are held. */
-    public static final String HOLDING = "in-place-holding";
-
-    /** Stands for the checksum once all streams have been held. */
+    /** Stands for the checksum if ZooKeeper's own files were restored. */
     public static final String IN_PLACE = "in-place";
 
     public static String path(ClusterLayout cluster) {
@@ -32,23 +29,17 @@ public record RestoreState(String checksum, boolean reconciled) {
      * @return the state, or null if {@code cluster restore} has not loaded this cluster
      */
     public static Promise<@Nullable RestoreState> read(MetaStore store, ClusterLayout cluster, Loop loop) {
-        return store.getLinearizable(path(cluster), loop).<@Nullable RestoreState>thenApply(RestoreState::decode);
-    }
-
-    static @Nullable RestoreState decode(MetaStore.@Nullable Node node) {
-        Map<String, String> fields = node == null ? null : NodeFields.parse(node.data());
-        return fields == null
-                ? null
-                : new RestoreState(fields.getOrDefault("checksum", ""), Boolean.parseBoolean(fields.get("reconciled")));
-    }
-
-    /** Returns whether a restore in place has held all streams. It may have released them since. */
-    public boolean hasHeldInPlace() {
-        return checksum.equals(IN_PLACE);
+        return store.getLinearizable(path(cluster), loop).<@Nullable RestoreState>thenApply(node -> {
+            Map<String, String> fields = node == null ? null : NodeFields.parse(node.data());
+            return fields == null
+                    ? null
+                    : new RestoreState(
+                            fields.getOrDefault("checksum", ""), Boolean.parseBoolean(fields.get("reconciled")));
+        });
     }
 
     public boolean isInPlace() {
-        return checksum.equals(IN_PLACE) || checksum.equals(HOLDING);
+        return checksum.equals(IN_PLACE);
     }
 
     public byte[] encode() {

@@ -36,6 +36,7 @@ final class BackupRestore {
     private final SimMetadata.@Nullable Backup zooKeeperFiles;
     private final Map<StreamId, Long> heads = new HashMap<>();
     private Map<BookieId, Long> incarnations = Map.of();
+    private int runs;
 
     /** Takes the backup, or copies ZooKeeper's own files if they are to be restored {@code inPlace}. */
     BackupRestore(SimCluster cluster, Catalog catalog, boolean inPlace) {
@@ -89,6 +90,9 @@ final class BackupRestore {
 
     /** Runs the command once, and names the bookies that were drained. */
     Findings reconcile(List<BookieId> drained, boolean acceptDataLoss) {
+        if (zooKeeperFiles != null && runs++ > 0) {
+            tool.holdInPlace();
+        }
         return tool.reconcile(new RestoreOptions(incarnations, List.of(), drained, WAIT, true, false, acceptDataLoss));
     }
 

@@ -50,6 +50,15 @@ public final class RestoreMutations {
         return stream.build().toByteArray();
     }
 
+    /** Holds a stream that this restore may have released already, and keeps the end that it had in the backup. */
+    public static byte[] holdAgain(byte[] node) {
+        StreamRecord before = StreamMetadataFormat.parse(node);
+        StreamRecord.Builder held = StreamMetadataFormat.parse(hold(node)).toBuilder();
+        return (before.hasBackupEnd() ? held.setBackupEnd(before.getBackupEnd()) : held)
+                .build()
+                .toByteArray();
+    }
+
     /** Returns whether a stream waits for its reconciliation with the bookies. */
     public static boolean isHeld(StreamMetadata stream) {
         return stream.stored().getConfig().getWriters() == AllowedWriters.NONE_UNTIL_RECONCILED;
@@ -177,7 +186,7 @@ public final class RestoreMutations {
                 : OptionalLong.empty();
     }
 
-    /** Turns the last segments of a held stream, which are fenced and have no records, into garbage. */
+    /** Turns the last segments of a held stream, which are fenced and have no known records, into garbage. */
     public static Mutation dropEmpty(List<SegmentInfo> last, long garbageNotBefore) {
         return new Restoring(
                 "drop-empty",
