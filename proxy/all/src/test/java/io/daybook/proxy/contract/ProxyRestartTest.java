@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,6 +42,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ProxyRestartTest {
     private final String name = ClientContract.newName();
+
+    /** The start of the shared cluster must not count towards the timeout of the first test. */
+    @BeforeAll
+    static void startCluster() {
+        assertThat(ClientKind.proxyUrl()).isNotEmpty();
+    }
 
     private Daybook connect(String uri, Map<String, String> settings) {
         Daybook daybook = Daybook.connect(uri, settings);
