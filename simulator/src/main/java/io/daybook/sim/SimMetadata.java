@@ -421,7 +421,8 @@ public final class SimMetadata {
                         old.version() + 1,
                         old.childrenVersion(),
                         old.createdMillis(),
-                        old.ephemeralOwner()));
+                        old.ephemeralOwner(),
+                        millis()));
         return old.version() + 1;
     }
 
@@ -454,7 +455,8 @@ public final class SimMetadata {
                         was.version(),
                         was.childrenVersion() + 1,
                         was.createdMillis(),
-                        was.ephemeralOwner()));
+                        was.ephemeralOwner(),
+                        was.modifiedMillis()));
     }
 
     private SimZnode require(String path, int expectedVersion) {

@@ -7,9 +7,11 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.ledger.metadata.Heartbeats;
 import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
@@ -18,10 +20,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Gives a cluster whose ZooKeeper was started from a copy of its own files the state that follows the load of a backup.
- * Every run holds all streams, because the copy may itself have been taken during such a restore.
+ * No stream is released while the {@link Rollback} is pending, so all steps can be repeated until then.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -30,33 +33,65 @@ final class InPlaceRestore {
 
     private final SameClusterStore store;
     private final ConditionalWrites writes;
+    private final RestoreReports reports;
     private final Loop loop;
 
     InPlaceRestore(SameClusterStore store, Loop loop) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
+        this.reports = new RestoreReports(store, store.cluster());
         this.loop = loop;
     }
 
     /**
-     * Asks all bookies for new reports, and holds the streams.
+     * Finds out whether the streams must be held. They need not if this restore has held them before. Fails if there is nothing to restore.
      *
-     * @param repeated whether this restore has begun before
      * @param forced whether to proceed although no bookie has detected a restore
      */
-    Promise<Void> begin(Collection<String> namespaces, boolean repeated, boolean forced) {
+    Promise<Boolean> mustHold(boolean forced) {
+        return new Heartbeats(store, store.cluster())
+                .awaitRecent(loop)
+                .thenCompose(confirmed -> reports.rollback(loop))
+                .thenCompose(rollback -> rollback != Rollback.NONE
+                        ? loop.completed(true)
+                        : RestoreState.read(store, store.cluster(), loop)
+                                .thenCompose(state -> mustHoldWithoutRollback(state, forced)));
+    }
+
+    /** Bookies of earlier releases record no rollback, and neither do those whose heartbeat is not in the files. */
+    private Promise<Boolean> mustHoldWithoutRollback(@Nullable RestoreState state, boolean forced) {
+        if (state != null && state.isInPlace()) {
+            return loop.completed(false);
+        }
+        if (state != null && !state.reconciled()) {
+            throw new StreamException.Invalid(
+                    "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");
+        }
+        return reports.collectionStopped(loop)
+                .thenCompose(stopped -> stopped || forced ? loop.completed(true) : loop.failed(undetected()));
+    }
+
+    /** Holds the streams, and asks all bookies for new reports. */
+    Promise<Void> begin(Collection<String> namespaces) {
         String own = store.cluster().ownRoot();
         byte[] state = new RestoreState(RestoreState.IN_PLACE, false).encode();
-        return new RestoreReports(store, store.cluster())
-                .collectionStopped(loop)
-                .thenCompose(stopped ->
-                        stopped || forced ? writes.ensure(own + "/restored", loop) : loop.<Void>failed(undetected()))
+        return reports.advanceRollback(Rollback.HOLDING, loop)
+                .thenCompose(done -> RestoreState.read(store, store.cluster(), loop))
+                .thenCompose(
+                        earlier -> Async.forEach(loop, namespaces, 1, namespace -> hold(namespace, holdAfter(earlier))))
                 .thenCompose(done -> writes.update(RestoreState.path(store.cluster()), node -> state, loop))
                 // The copy may contain the reports of an earlier restore.
                 .thenCompose(done -> deleteChildren(own + "/restored"))
-                // A bookie whose heartbeat node is missing reports again.
+                // A bookie whose heartbeat node is missing reports again, but records no rollback.
                 .thenCompose(done -> deleteChildren(own + "/heartbeats"))
-                .thenCompose(done -> Async.forEach(loop, namespaces, 1, namespace -> hold(namespace, repeated)));
+                .thenCompose(done -> reports.advanceRollback(Rollback.HELD, loop));
+    }
+
+    /** The files may have been copied during an earlier restore, which still needs what it has recorded in the streams. */
+    private static UnaryOperator<byte[]> holdAfter(@Nullable RestoreState earlier) {
+        boolean unfinished = earlier != null && !earlier.reconciled();
+        boolean beforeResume = unfinished || (earlier != null && earlier.isInPlace());
+        return node -> RestoreMutations.hold(node, beforeResume, unfinished);
     }
 
     private static StreamException undetected() {
@@ -80,8 +115,11 @@ final class InPlaceRestore {
     }
 
     /** Holds the streams of one namespace. */
-    Promise<Void> hold(String namespace, boolean repeated) {
-        UnaryOperator<byte[]> hold = repeated ? RestoreMutations::holdAgain : RestoreMutations::hold;
+    Promise<Void> hold(String namespace) {
+        return hold(namespace, RestoreMutations::hold);
+    }
+
+    private Promise<Void> hold(String namespace, UnaryOperator<byte[]> hold) {
         NamespaceLayout layout = new NamespaceLayout(namespace);
         return new TreeReader(store, loop)
                 .streams(layout)

@@ -15,7 +15,9 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
+import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.repair.LedgerSet;
 import io.daybook.namespace.StreamName;
@@ -93,23 +95,19 @@ public final class Reconciliation {
     }
 
     /**
-     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files.
+     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has done so before.
      * Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
      *
      * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */
     public Promise<Void> holdInPlace(boolean forced) {
-        return Async.on(loop, () -> RestoreState.read(store, store.cluster(), loop))
-                .thenCompose(state -> {
-                    if (state != null && !state.isInPlace() && !state.reconciled()) {
-                        throw new StreamException.Invalid(
-                                "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");
-                    }
-                    return ledgers.list(loop)
-                            .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
-                            .thenCompose(done -> new InPlaceRestore(store, loop)
-                                    .begin(namespaces, state != null && state.isInPlace(), forced));
-                });
+        InPlaceRestore restore = new InPlaceRestore(store, loop);
+        return Async.on(loop, () -> restore.mustHold(forced))
+                .thenCompose(due -> !due
+                        ? loop.completed(null)
+                        : ledgers.list(loop)
+                                .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
+                                .thenCompose(done -> restore.begin(namespaces)));
     }
 
     /** Reconciles all streams. The caller then calls {@link #finish}, unless this is a dry run. */
@@ -192,6 +190,7 @@ public final class Reconciliation {
                 .thenCompose(context -> unreferencedLedgers(context.probe())
                         .thenCompose(ids -> identify(ids, context.probe()))
                         .thenCompose(done -> holdFurtherNamespaces(context))
+                        .thenCompose(done -> all ? endRollback(options) : loop.completed(null))
                         .thenCompose(done -> reconcileKnown(context, all))
                         .thenCompose(done -> Async.forEach(
                                 loop, List.copyOf(byStream.keySet()), 1, id -> reconcileNewer(context, id))))
@@ -209,7 +208,19 @@ public final class Reconciliation {
                 .distinct()
                 .toList();
         namespaces.addAll(further);
-        return Async.forEach(loop, further, 1, path -> new InPlaceRestore(store, loop).hold(path, false));
+        return Async.forEach(loop, further, 1, path -> new InPlaceRestore(store, loop).hold(path));
+    }
+
+    /** Admits the clients, which is safe only if all streams have been held since the rollback. */
+    private Promise<Void> endRollback(RestoreOptions options) {
+        RestoreReports state = new RestoreReports(store, store.cluster());
+        return state.rollback(loop).thenCompose(rollback -> {
+            if (rollback == Rollback.DETECTED || rollback == Rollback.HOLDING) {
+                throw new StreamException.Invalid(
+                        "ZooKeeper was started from older files, and the streams are not held yet; run 'daybook cluster restore --in-place --yes'");
+            }
+            return options.dryRun() ? loop.completed(null) : state.endRollback(loop);
+        });
     }
 
     private Promise<Void> reconcileKnown(ReconciliationContext context, boolean all) {

@@ -6,14 +6,10 @@ import io.daybook.backup.reconcile.LedgerRebuild.Label;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.LedgerIdGenerator;
-import io.daybook.ledger.metadata.MetaFailures;
-import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.metadata.Mutation;
@@ -21,7 +17,6 @@ import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.record.proto.SegmentOrigin;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
@@ -54,6 +49,8 @@ final class StreamReconciliation {
     private final SortedMap<LedgerId, LedgerRebuild> ledgers = new TreeMap<>();
     private final SortedMap<LedgerId, FoundSegment> found = new TreeMap<>();
     private final Findings findings;
+    private final Overtaking overtaking;
+    private final RestoredCursors cursors;
     private long consumedEnd;
 
     /** Creates the reconciliation of {@code stream}, whose segments and garbage do not include the {@code unlisted} ledgers. */
@@ -71,6 +68,8 @@ final class StreamReconciliation {
         this.held = RestoreMutations.isHeld(stream);
         this.unlisted = unlisted;
         this.findings = findings;
+        this.overtaking = new Overtaking(held && context.inPlace() ? stream.segments() : List.of());
+        this.cursors = new RestoredCursors(context, layout, stream.id());
         for (SegmentInfo segment : stream.segments()) {
             add(
                     new Label(
@@ -81,36 +80,7 @@ final class StreamReconciliation {
                             SegmentOrigin.getDefaultInstance()),
                     segment);
         }
-        unlisted.stream().filter(label -> overtaker(label) == null).forEach(label -> add(label, null));
-    }
-
-    /**
-     * Returns the first segment with which a writer has continued the stream without this ledger, or null. That is possible
-     * after ZooKeeper's own files were restored, until the stream is held. The later records keep their offsets.
-     */
-    private @Nullable SegmentInfo overtaker(Label label) {
-        return !held || !context.inPlace()
-                ? null
-                : stream.segments().stream()
-                        .filter(listed -> listed.lineage().version() == 0
-                                && listed.state() != SegmentInfo.State.LOST
-                                && listed.seq() <= label.seq()
-                                && listed.ledger().compareTo(label.ledger()) > 0)
-                        .findFirst()
-                        .orElse(null);
-    }
-
-    /** Returns the first segment that has overtaken a ledger, and all later segments. */
-    private List<SegmentInfo> lateSegments() {
-        long first = unlisted.stream()
-                .map(this::overtaker)
-                .filter(Objects::nonNull)
-                .mapToLong(SegmentInfo::seq)
-                .min()
-                .orElse(Long.MAX_VALUE);
-        return stream.segments().stream()
-                .filter(segment -> segment.seq() >= first)
-                .toList();
+        unlisted.stream().filter(label -> overtaking.overtaker(label) == null).forEach(label -> add(label, null));
     }
 
     /** Finds out whether {@code segments} have no records, apart from any whose loss is accepted. Fences them unless this is a dry run. */
@@ -132,7 +102,7 @@ final class StreamReconciliation {
     private Promise<Void> markReusedOffsets(ChainPlan plan) {
         long end = plan.endOffset(stream.endOfEnded());
         OptionalLong reused = LongStream.concat(
-                        lateSegments().stream()
+                        overtaking.lateSegments(unlisted).stream()
                                 .limit(1)
                                 .mapToLong(
                                         first -> first.state() == SegmentInfo.State.NEXT ? end : first.startOffset()),
@@ -159,7 +129,7 @@ final class StreamReconciliation {
 
     Promise<Void> run() {
         probe.clearDoubts();
-        List<SegmentInfo> late = lateSegments();
+        List<SegmentInfo> late = overtaking.lateSegments(unlisted);
         return areEmpty(late).thenCompose(empty -> {
             if (!empty) {
                 return reconcile();
@@ -178,18 +148,14 @@ final class StreamReconciliation {
 
     private Promise<Void> reconcile() {
         unlisted.stream()
-                .filter(label -> overtaker(label) != null)
+                .filter(label -> overtaking.overtaker(label) != null)
                 .forEach(label -> report(label.ledger(), LedgerOutcome.KEPT, 0, "the stream has continued without it"));
 
         List<LedgerId> inUse = held
                 ? List.of()
                 : stream.unended().stream().map(SegmentInfo::ledger).toList();
-        return new CursorNodes(context.store(), layout)
-                .list(stream.id(), loop)
-                .thenAccept(cursors -> consumedEnd = cursors.values().stream()
-                        .mapToLong(CursorRecord::getOffset)
-                        .max()
-                        .orElse(0))
+        return cursors.highestOffset()
+                .thenAccept(offset -> consumedEnd = offset)
                 .thenCompose(done -> Async.forEach(loop, inUse, 1, this::closeIfOutdated))
                 .thenCompose(done -> examine(ledgers.keySet().stream()
                         .filter(id -> !inUse.contains(id))
@@ -411,39 +377,8 @@ final class StreamReconciliation {
                 : change(RestoreMutations.rebuild(before, rebuilt, notBefore)).thenRun(() -> {});
     }
 
-    /**
-     * A stream that was deleted after the backup, or has lost its newest records, can end before its cursors, which would then skip new
-     * records. A consumer that has survived the restore may be ahead of the backup, so it loses its cursor.
-     */
     private Promise<Void> lowerCursors(long end) {
-        CursorNodes cursors = new CursorNodes(context.store(), layout);
-        return !held
-                ? loop.completed(null)
-                : cursors.list(stream.id(), loop)
-                        .thenCompose(all -> Async.forEach(
-                                loop, all.keySet(), 1, name -> lowerCursor(cursors, new StreamName(name), end)));
-    }
-
-    private Promise<Void> lowerCursor(CursorNodes cursors, StreamName name, long end) {
-        return cursors.read(stream.id(), name, loop).thenCompose(cursor -> {
-            if (cursor == null
-                    || (cursor.value().getOffset() <= end
-                            && cursor.value().getHolder().isEmpty())) {
-                return loop.completed(null);
-            }
-            CursorRecord lowered = cursor.value().toBuilder()
-                    .setOffset(Math.min(end, cursor.value().getOffset()))
-                    // Above the epochs of the acquisitions that the backup lacks.
-                    .setLeaseEpoch(Math.max(
-                            cursor.value().getLeaseEpoch() + 1, context.clock().latestMillis()))
-                    .clearHolder()
-                    .build();
-            return MetaFailures.recover(
-                    cursors.replace(stream.id(), name, lowered, cursor.version(), loop)
-                            .thenRun(() -> {}),
-                    MetaException.Kind.BAD_VERSION,
-                    () -> lowerCursor(cursors, name, end));
-        });
+        return held ? cursors.lowerTo(end) : loop.completed(null);
     }
 
     private Promise<Void> closeLedgers(List<Link> links) {

@@ -169,9 +169,21 @@ public interface MetaStore extends AutoCloseable {
      * @param childrenVersion increases whenever a child is created or deleted
      * @param createdMillis the creation time on the store's clock, in milliseconds since the epoch
      * @param ephemeralOwner the session that owns the node, or 0 if it is persistent
+     * @param modifiedMillis when the data was last written, on the store's clock
      * @hidden
      */
-    record Node(byte[] data, int version, int childrenVersion, long createdMillis, long ephemeralOwner) {}
+    record Node(
+            byte[] data,
+            int version,
+            int childrenVersion,
+            long createdMillis,
+            long ephemeralOwner,
+            long modifiedMillis) {
+        /** Creates a node that has not been written since its creation. */
+        public Node(byte[] data, int version, int childrenVersion, long createdMillis, long ephemeralOwner) {
+            this(data, version, childrenVersion, createdMillis, ephemeralOwner, createdMillis);
+        }
+    }
 
     /**
      * One operation of a {@link #multi} transaction.

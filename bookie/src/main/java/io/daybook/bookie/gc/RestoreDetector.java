@@ -103,7 +103,8 @@ final class RestoreDetector {
         long session = context.store().sessionId();
         return heartbeats
                 .read(identity.bookie(), loop)
-                .thenCompose(stored -> wasRestored(stored == null ? null : stored.value())
+                .thenCompose(stored -> reportIfRolledBack(stored)
+                        .thenCompose(reported -> wasRestored(stored == null ? null : stored.value()))
                         .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
@@ -136,6 +137,16 @@ final class RestoreDetector {
     /** Saves the last heartbeat on disk. */
     Promise<Void> save(boolean collectionStopped) {
         return files.write(new Saved(Objects.requireNonNull(lastHeartbeat), identity.incarnation(), collectionStopped));
+    }
+
+    /** Only a copy of ZooKeeper's files has an older heartbeat. A backup has none, and its streams are held already. */
+    private Promise<Void> reportIfRolledBack(@Nullable Versioned<Heartbeat> stored) {
+        return stored != null
+                        && lastHeartbeat != null
+                        && stored.value().lineage() == lastHeartbeat.lineage()
+                        && stored.value().sequence() < lastHeartbeat.sequence()
+                ? reports.reportRollback(identity.bookie(), stored.version(), loop)
+                : loop.completed(null);
     }
 
     private Promise<Boolean> wasRestored(@Nullable Heartbeat stored) {

@@ -16,7 +16,9 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.ClusterBinding;
@@ -27,6 +29,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.writer.WriterConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects the commands to the operations of the module {@code backup}. */
 public final class BackupCalls {
+    /** How long a restore waits for the bookies. */
+    public static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
+
     private BackupCalls() {}
 
     /** Returns a reporter that prints to standard error. */
@@ -77,6 +83,23 @@ public final class BackupCalls {
     /** Returns the quoted command that continues a restore. */
     public static String restoreCommand(RestoreState state) {
         return "'daybook cluster restore %s --yes'".formatted(state.isInPlace() ? "--in-place" : "FILE");
+    }
+
+    /** Reads the state of a rollback. */
+    public static Rollback rollback(Connection connection) {
+        return new RestoreReports(connection.store(), connection.layout())
+                .rollback(connection.loop())
+                .join();
+    }
+
+    /** Calls {@link Reconciliation#holdInPlace}. */
+    public static void holdInPlace(Connection connection, WriterConfig settings, boolean forced) {
+        try (RepairAccess access = connection.retryingRepairs()) {
+            reconciliation(connection, access, List.of(), settings)
+                    .holdInPlace(forced)
+                    .join();
+        }
+        System.err.println("the streams are held");
     }
 
     /** Prepares a reconciliation of {@code namespaces}, and of those below the default stream root. */

@@ -20,6 +20,7 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +52,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: daybook cluster restore metadata.backup --dry-run"})
 public final class RestoreCommand extends ConnectedCommand {
-    private static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
 
     @Parameters(
             paramLabel = "FILE",
@@ -115,18 +115,14 @@ public final class RestoreCommand extends ConnectedCommand {
     private int restoreInPlace(Connection connection) {
         RestoreState state = RestoreState.read(connection.store(), connection.layout(), connection.loop())
                 .join();
-        boolean holds = confirm.proceed("hold all streams and fence their current writers");
-        if (!holds && (state == null || !state.isInPlace())) {
+        Rollback rollback = BackupCalls.rollback(connection);
+        boolean repeated = rollback == Rollback.NONE && state != null && state.isInPlace();
+        boolean holds = !repeated && confirm.proceed("hold all streams and fence their current writers");
+        if (!holds && !repeated && rollback != Rollback.HELD) {
             return ExitCode.OK;
         }
         if (holds) {
-            try (RepairAccess access = connection.retryingRepairs()) {
-                BackupCalls.reconciliation(
-                                connection, access, List.of(), client.read().streams())
-                        .holdInPlace(acceptDataLoss)
-                        .join();
-            }
-            System.err.println("the streams are held");
+            BackupCalls.holdInPlace(connection, client.read().streams(), acceptDataLoss);
         }
         return reconcile(connection, Map.of(), List.of(), holds);
     }
@@ -205,7 +201,7 @@ public final class RestoreCommand extends ConnectedCommand {
                 incarnations,
                 bookies.stream().map(BookieId::new).toList(),
                 decommissioned.stream().map(BookieId::new).toList(),
-                Objects.requireNonNullElse(wait, DEFAULT_WAIT),
+                Objects.requireNonNullElse(wait, BackupCalls.DEFAULT_WAIT),
                 justLoaded,
                 dryRun,
                 acceptDataLoss);

@@ -15,6 +15,7 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
 import java.time.Duration;
 import java.util.List;
@@ -77,7 +78,10 @@ final class RestoreReportCommand extends ConnectedCommand {
     private void reconcileStreams(Connection connection) {
         RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
                 .join();
-        if (restore != null && !restore.reconciled()) {
+        boolean rolledBack = BackupCalls.rollback(connection) != Rollback.NONE;
+        if (rolledBack) {
+            BackupCalls.holdInPlace(connection, client.read().streams(), false);
+        } else if (restore != null && !restore.reconciled()) {
             System.err.println(
                     "streams are still held; finish the restore with " + BackupCalls.restoreCommand(restore));
             return;
@@ -88,7 +92,13 @@ final class RestoreReportCommand extends ConnectedCommand {
                             BackupCalls.reconciliation(
                                     connection, access, List.of(), client.read().streams()),
                             new RestoreOptions(
-                                    Map.of(), List.of(), List.of(), Duration.ZERO, false, false, acceptDataLoss))
+                                    Map.of(),
+                                    List.of(),
+                                    List.of(),
+                                    rolledBack ? BackupCalls.DEFAULT_WAIT : Duration.ZERO,
+                                    rolledBack,
+                                    false,
+                                    acceptDataLoss))
                     .outcomes()
                     .stream()
                     .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())

@@ -16,6 +16,7 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
 import java.util.List;
 import java.util.SortedMap;
@@ -46,8 +47,10 @@ final class ResumeGcCommand extends ConnectedCommand {
             System.err.println("garbage collection is not stopped; nothing to do");
             return ExitCode.OK;
         }
-        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
-                .join();
+        RestoreState restore = BackupCalls.rollback(connection) == Rollback.HOLDING
+                ? new RestoreState(RestoreState.IN_PLACE, false)
+                : RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                        .join();
         if (restore != null && !restore.reconciled()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,

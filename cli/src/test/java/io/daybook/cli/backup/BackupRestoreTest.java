@@ -228,6 +228,7 @@ class BackupRestoreTest {
         CommandOutcome restored = run("restore", "--in-place", "--yes");
 
         assertThat(restored.code()).as(restored.err()).isEqualTo(ExitCode.OK);
+        assertThat(run("restore", "--in-place", "--dry-run").err()).doesNotContain("hold all streams");
         try (Daybook daybook = Daybook.connect(uri)) {
             assertContinues(daybook, "s", 10);
         }

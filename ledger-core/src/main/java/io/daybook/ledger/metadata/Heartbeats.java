@@ -8,8 +8,11 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +28,15 @@ public final class Heartbeats {
     /** The limit for {@link #awaitNext}. It is longer than the interval between the heartbeats of an idle bookie. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(8);
 
+    /** Longer than the interval between heartbeats, and shorter than any restore of ZooKeeper's files. */
+    private static final Duration RECENT = Duration.ofSeconds(15);
+
+    /** The limit for {@link #awaitRecent}. A bookie that cannot reach the store usually loses its registration earlier. */
+    private static final Duration RECENT_WAIT_MAX = Duration.ofSeconds(30);
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final int AWAITED_BOOKIES_MAX = 16;
+    private static final String READ_ONLY = "readonly";
     private static final String LINEAGE = "lineage";
     private static final String SEQUENCE = "sequence";
     private static final String HIGHEST_LEDGER = "highest-ledger";
@@ -90,21 +100,15 @@ public final class Heartbeats {
      */
     Promise<Void> awaitNext(Loop loop) {
         Deadline deadline = Deadline.after(loop.clock(), WAIT_MAX);
-        return store.children(registry, loop).thenCompose(names -> {
-            List<String> paths = (names == null ? List.<String>of() : names)
-                    .stream()
-                            .limit(AWAITED_BOOKIES_MAX)
-                            .map(name -> parent + "/" + name)
-                            .toList();
-            return Async.forEach(
-                    loop,
-                    paths,
-                    AWAITED_BOOKIES_MAX,
-                    path -> store.get(path, loop)
-                            .thenCompose(node -> node == null
-                                    ? loop.<Void>completed(null)
-                                    : awaitChange(path, node.version(), deadline, loop)));
-        });
+        return registered(loop)
+                .thenCompose(paths -> Async.forEach(
+                        loop,
+                        paths,
+                        AWAITED_BOOKIES_MAX,
+                        path -> store.get(path, loop)
+                                .thenCompose(node -> node == null
+                                        ? loop.<Void>completed(null)
+                                        : awaitChange(path, node.version(), deadline, loop))));
     }
 
     private Promise<Void> awaitChange(String path, int version, Deadline deadline, Loop loop) {
@@ -115,7 +119,67 @@ public final class Heartbeats {
                         : awaitChange(path, version, deadline, loop));
     }
 
-    private String path(BookieId bookie) {
+    /**
+     * Waits until a majority of the writable bookies that have a heartbeat have written a recent one, but at most for {@link #RECENT_WAIT_MAX}.
+     * A bookie records a {@link Rollback} before its next heartbeat. One bookie is not enough, because it may have lost its disks.
+     */
+    public Promise<Void> awaitRecent(Loop loop) {
+        Promise<Void> confirmed = loop.promise();
+        loop.execute(() -> pollRecent(new TreeMap<>(), Deadline.after(loop.clock(), RECENT_WAIT_MAX), confirmed, loop));
+        return confirmed;
+    }
+
+    private void pollRecent(Map<String, Integer> firstVersions, Deadline deadline, Promise<Void> confirmed, Loop loop) {
+        List<Boolean> recent = new ArrayList<>();
+        registered(loop)
+                .thenCompose(paths -> Async.forEach(
+                        loop,
+                        paths,
+                        AWAITED_BOOKIES_MAX,
+                        path -> store.get(path, loop).thenAccept(node -> {
+                            if (node != null) {
+                                // The version shows a new heartbeat even if this clock differs from that of the store.
+                                recent.add(
+                                        firstVersions.computeIfAbsent(path, first -> node.version()) != node.version()
+                                                || Math.abs(loop.clock().millis() - node.modifiedMillis())
+                                                        <= RECENT.toMillis());
+                            }
+                        })))
+                .onComplete(
+                        done -> {
+                            if (recent.isEmpty()
+                                    || Collections.frequency(recent, true) > recent.size() / 2
+                                    || deadline.expired(loop.clock())) {
+                                confirmed.complete(null);
+                            } else {
+                                loop.schedule(
+                                        POLL_INTERVAL.toNanos(),
+                                        () -> pollRecent(firstVersions, deadline, confirmed, loop));
+                            }
+                        },
+                        confirmed::completeExceptionally);
+    }
+
+    /** Lists the heartbeat paths of some writable bookies. They need not exist. */
+    private Promise<List<String>> registered(Loop loop) {
+        return store.children(registry, loop)
+                .thenApply(names -> (names == null ? List.<String>of() : names)
+                        .stream()
+                                .filter(name -> !name.equals(READ_ONLY))
+                                .limit(AWAITED_BOOKIES_MAX)
+                                .map(name -> parent + "/" + name)
+                                .toList());
+    }
+
+    /** Lists the bookies that have a heartbeat; the result may be stale. */
+    Promise<List<BookieId>> list(Loop loop) {
+        return store.children(parent, loop)
+                .thenApply(names -> names == null
+                        ? List.of()
+                        : names.stream().map(BookieId::new).toList());
+    }
+
+    String path(BookieId bookie) {
         return parent + "/" + bookie;
     }
 }

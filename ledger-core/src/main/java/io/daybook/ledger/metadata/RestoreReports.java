@@ -3,9 +3,11 @@ package io.daybook.ledger.metadata;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.BookieId;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +42,7 @@ public final class RestoreReports {
         return store.getLinearizable(parent, loop).thenApply(node -> node != null);
     }
 
-    /** Calls {@code changed} after collection was stopped or resumed, and sometimes without a change. */
+    /** Calls {@code changed} after collection was stopped or resumed, or the {@link Rollback} has changed, and sometimes without a change. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(parent, changed, loop);
     }
@@ -49,6 +51,60 @@ public final class RestoreReports {
     public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
         return writes.ensure(parent, loop)
                 .thenCompose(created -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));
+    }
+
+    /** Reads the state of a rollback linearizably. */
+    public Promise<Rollback> rollback(Loop loop) {
+        return store.getLinearizable(parent, loop).thenApply(Rollback::decode);
+    }
+
+    /**
+     * Records a rollback, unless the outdated heartbeat that reveals it has been removed. The restore removes the heartbeats, so that no
+     * bookie reports the same rollback after the streams were released.
+     */
+    public Promise<Void> reportRollback(BookieId bookie, int heartbeatVersion, Loop loop) {
+        return writes.ensure(parent, loop)
+                .thenCompose(created -> store.getLinearizable(parent, loop))
+                .thenCompose(node -> {
+                    Rollback state = Rollback.decode(node);
+                    if (state == Rollback.DETECTED || state == Rollback.HOLDING) {
+                        return loop.completed(null);
+                    }
+                    return MetaFailures.recover(
+                            store.multi(
+                                    List.of(
+                                            new Op.CheckVersion(
+                                                    new Heartbeats(store, layout).path(bookie), heartbeatVersion),
+                                            new Op.Set(parent, Rollback.DETECTED.encode(), MetaStore.ANY_VERSION)),
+                                    loop),
+                            MetaException.Kind.NO_NODE,
+                            () -> loop.completed(null));
+                });
+    }
+
+    /** Records the progress of a restore in place, and stops garbage collection. */
+    public Promise<Void> advanceRollback(Rollback state, Loop loop) {
+        return writes.update(parent, node -> state.encode(), loop);
+    }
+
+    /**
+     * Lets the clients use the metadata again if the streams are {@link Rollback#HELD}. Creates the node of the instance id again, as the load of a
+     * backup does, so that writes which were requested before the rollback fail.
+     */
+    public Promise<Void> endRollback(Loop loop) {
+        return store.getLinearizable(parent, loop).thenCompose(node -> {
+            if (node == null || Rollback.decode(node) != Rollback.HELD) {
+                return loop.completed(null);
+            }
+            List<Op> operations = new ArrayList<>(List.of(new Op.Set(parent, Rollback.NONE.encode(), node.version())));
+            String id = layout.instanceId();
+            if (id != null) {
+                String idPath = layout.root() + "/INSTANCEID";
+                operations.add(new Op.Delete(idPath, MetaStore.ANY_VERSION));
+                operations.add(new Op.Create(idPath, id.getBytes(StandardCharsets.UTF_8), MetaStore.Mode.PERSISTENT));
+            }
+            return writes.multi(operations, parent, current -> Rollback.decode(current) == Rollback.NONE, loop);
+        });
     }
 
     /** Creates or replaces a report. Fails with NO_NODE if collection has been resumed. */
@@ -101,8 +157,28 @@ public final class RestoreReports {
             if (state != null && state.isInPlace()) {
                 deletions.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
             }
-            return writes.multi(deletions, parent, node -> node == null, loop);
+            return unreportedHeartbeats(reviewed, loop).thenCompose(paths -> {
+                paths.forEach(path -> deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
+                return writes.multi(deletions, parent, node -> node == null, loop);
+            });
         });
+    }
+
+    /** Finds the heartbeats because of which a bookie that returns later would report the pending rollback again. */
+    private Promise<List<String>> unreportedHeartbeats(List<Versioned<RestoreReport>> reports, Loop loop) {
+        Heartbeats heartbeats = new Heartbeats(store, layout);
+        List<BookieId> reported = reports.stream()
+                .map(Versioned::value)
+                .filter(RestoreReport::complete)
+                .map(RestoreReport::bookie)
+                .toList();
+        return rollback(loop)
+                .thenCompose(rollback ->
+                        rollback == Rollback.NONE ? loop.completed(List.<BookieId>of()) : heartbeats.list(loop))
+                .thenApply(bookies -> bookies.stream()
+                        .filter(bookie -> !reported.contains(bookie))
+                        .map(heartbeats::path)
+                        .toList());
     }
 
     private String path(BookieId bookie) {

@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
  *   <li>While the id is different, all requests fail with REFUSED.
  *   <li>While the id is missing, for example during a restore, all requests fail with UNAVAILABLE, so that nothing is
  *       written to an empty tree.
+ *   <li>While a {@link Rollback} is pending, so do the requests of a store from {@link #openForStreams}.
  * </ul>
  *
  * <p>Requests succeed again once the original id is back. A cluster that never had an instance id passes the check as
@@ -51,9 +52,10 @@ public final class SameClusterStore implements MetaStore {
     private final String idPath;
     private final Watch idWatch;
     private final MetadataMetrics metrics;
+    private final @Nullable RollbackCheck rollbackCheck;
 
     private final AtomicLong idChanges = new AtomicLong();
-    // The last successful check. It is valid only for its session, and until the id's node changes.
+    // The last successful check. It is valid only for its session, and until idChanges is incremented.
     private volatile @Nullable Verification verification;
     // The creation time of the id's node in the last successful check. A restore creates the node again.
     private @Nullable Long idCreatedMillis;
@@ -72,16 +74,19 @@ public final class SameClusterStore implements MetaStore {
      * @param loop the loop on which the watch of the instance id runs
      */
     public SameClusterStore(MetaStore store, MetadataUri uri, ClusterLayout cluster, Loop loop) {
-        this(store, uri, cluster, loop, new Metrics());
+        this(store, uri, cluster, loop, new Metrics(), false);
     }
 
-    private SameClusterStore(MetaStore store, MetadataUri uri, ClusterLayout cluster, Loop loop, Metrics metrics) {
+    private SameClusterStore(
+            MetaStore store, MetadataUri uri, ClusterLayout cluster, Loop loop, Metrics metrics, boolean forStreams) {
         this.store = store instanceof SameClusterStore same ? same.store : store;
         this.uri = uri;
         this.cluster = cluster;
         this.metrics = new MetadataMetrics(metrics, uri);
         this.idPath = cluster.root() + "/INSTANCEID";
         this.idWatch = this.store.watch(idPath, idChanges::incrementAndGet, loop);
+        this.rollbackCheck =
+                forStreams ? new RollbackCheck(this.store, cluster, idChanges::incrementAndGet, loop) : null;
     }
 
     /** Opens the cluster as {@link ClusterLayout#open} does, and returns a store that is bound to its instance id. */
@@ -92,7 +97,14 @@ public final class SameClusterStore implements MetaStore {
     /** Opens the cluster, and returns a store that is bound to its instance id and records to {@code metrics}. */
     public static Promise<SameClusterStore> open(MetaStore store, MetadataUri uri, Loop loop, Metrics metrics) {
         return ClusterLayout.open(store, uri, loop)
-                .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics));
+                .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics, false));
+    }
+
+    /** Opens the cluster for a client of streams, which would use acknowledged offsets again if it acted on metadata that was rolled back. */
+    public static Promise<SameClusterStore> openForStreams(
+            MetaStore store, MetadataUri uri, Loop loop, Metrics metrics) {
+        return ClusterLayout.open(store, uri, loop)
+                .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics, true));
     }
 
     /** Returns the layout that was read when the cluster was opened. */
@@ -105,7 +117,7 @@ public final class SameClusterStore implements MetaStore {
         return uri;
     }
 
-    /** Returns whether the last check has found no instance id, or the instance id of a different cluster. */
+    /** Returns whether the last check has found no instance id, the instance id of a different cluster, or a rollback. */
     public boolean lost() {
         return lastFailure != null;
     }
@@ -206,6 +218,9 @@ public final class SameClusterStore implements MetaStore {
     @Override
     public void close() {
         idWatch.close();
+        if (rollbackCheck != null) {
+            rollbackCheck.close();
+        }
     }
 
     @Override
@@ -272,11 +287,21 @@ public final class SameClusterStore implements MetaStore {
                             }
                             return null;
                         }))
-                .thenApply(node -> {
+                .thenCompose(node -> {
                     String id = node == null ? null : new String(node.data(), StandardCharsets.UTF_8);
                     if (!Objects.equals(id, cluster.instanceId())) {
                         throw id == null ? missingCluster() : differentCluster(id);
                     }
+                    return rollbackCheck == null
+                            ? loop.<@Nullable Node>completed(node)
+                            : rollbackCheck.isPending(asked, session, loop).<@Nullable Node>thenApply(pending -> {
+                                if (pending) {
+                                    throw rolledBack();
+                                }
+                                return node;
+                            });
+                })
+                .thenApply(node -> {
                     if (lastFailure != null) {
                         lastFailure = null;
                         LOG.info("the metadata of the cluster at {} is available again", uri);
@@ -301,6 +326,13 @@ public final class SameClusterStore implements MetaStore {
         return recordFailure(
                 Kind.UNAVAILABLE,
                 "the metadata of the cluster at %s is gone: there is no instance id; restore it from a backup, or from ZooKeeper's original data directory"
+                        .formatted(uri));
+    }
+
+    private MetaException rolledBack() {
+        return recordFailure(
+                Kind.UNAVAILABLE,
+                "the metadata of the cluster at %s has gone back to an earlier state, and may lack the newest records; streams are unavailable until you run 'daybook cluster restore --in-place --yes'"
                         .formatted(uri));
     }
 

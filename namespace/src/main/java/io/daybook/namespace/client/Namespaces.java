@@ -186,7 +186,7 @@ public final class Namespaces {
         // Rejects an invalid path before anything is read.
         NamespaceLayout.of(config.streamRoot(), config.namespace());
         Loop loop = cluster.loops().of(0);
-        return SameClusterStore.open(cluster.store(), cluster.uri(), loop, ledgers.metrics())
+        return SameClusterStore.openForStreams(cluster.store(), cluster.uri(), loop, ledgers.metrics())
                 .thenCompose(store -> layout(config, store, ledgers, loop)
                         .thenApply(layout -> janitor(config, layout, store, ledgers, loop)));
     }
@@ -213,7 +213,7 @@ public final class Namespaces {
 
     private static CompletableFuture<Namespace> open(
             NamespaceConfig config, Cluster cluster, LedgerClient ledgers, List<Runnable> closeAfter) {
-        return SameClusterStore.open(
+        return SameClusterStore.openForStreams(
                         cluster.store(), cluster.uri(), cluster.loops().of(0), ledgers.metrics())
                 .thenCompose(store -> open(
                         config,

@@ -4,10 +4,13 @@ import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.ledger.BookieId;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import java.time.Duration;
@@ -17,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,12 @@ import org.jspecify.annotations.Nullable;
  * appending throughout, and no acknowledgement is forgotten.
  */
 final class BackupRestore {
+    /** A bookie detects a rollback only if it has written a heartbeat since the files were copied. */
+    static final Duration FILES_AGE_MIN = Duration.ofSeconds(6);
+
+    /** How long ZooKeeper is down while its files are replaced. */
+    static final Duration FILES_OUTAGE = Duration.ofSeconds(20);
+
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int RUNS_MAX = 6;
     private static final Pattern LOST_RANGE = Pattern.compile("offsets \\d+ to (\\d+)");
@@ -56,7 +66,7 @@ final class BackupRestore {
     /** Replaces the metadata store with an empty one, and loads the backup after a while. */
     void loseAndLoad(Duration outage) {
         if (zooKeeperFiles != null) {
-            world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+            world.runFor(FILES_AGE_MIN);
         }
         world.metadata().outage(true);
         catalog.streams()
@@ -65,7 +75,7 @@ final class BackupRestore {
                         stream.handle().id(),
                         Objects.requireNonNull(cluster.stored(stream)).getHead()));
         Catalog.NAMES.forEach(catalog::beginChange);
-        world.tolerate(MetadataRestore::isRejectedChange);
+        world.tolerate(BackupRestore::isRejectedChange);
         if (zooKeeperFiles != null) {
             restoreInPlace(zooKeeperFiles, outage);
             return;
@@ -76,16 +86,25 @@ final class BackupRestore {
         incarnations = tool.load(file).incarnations();
     }
 
-    /** The procedure stops the proxies until the streams are held. */
+    /**
+     * A surviving owner's change may not fit the restored metadata of its stream. {@link StreamMetadataHandle} expects
+     * this, and rejects the change without storing it.
+     */
+    private static boolean isRejectedChange(Throwable failure) {
+        return failure instanceof BrokenInvariantException
+                && Stream.of(failure.getStackTrace())
+                        .limit(2)
+                        .anyMatch(frame -> frame.getClassName().equals(StreamMetadata.class.getName()));
+    }
+
     private void restoreInPlace(SimMetadata.Backup files, Duration untilCommand) {
-        cluster.proxies().forEach(ClusterProxy::suspend);
+        world.runFor(FILES_OUTAGE);
         world.metadata().restore(files);
         world.metadata().outage(false);
         world.runFor(untilCommand);
         // Only a bookie that still has its disks can detect the restore.
         tool.holdInPlace(cluster.bookies().stream()
                 .allMatch(bookie -> bookie.isRetired() || !bookie.node().alive()));
-        cluster.proxies().forEach(ClusterProxy::resume);
     }
 
     /** Runs the command once, and names the bookies that were drained. */

@@ -22,18 +22,17 @@ final class ClusterFaults {
     private final SimCluster cluster;
     private final SimWorld world;
     private final SimRandom random;
-    private final boolean bookiesMayLeave;
+
     private final Consumer<Duration> wrongClock;
     private Duration totalSkew = Duration.ZERO;
     private @Nullable ClusterBookie victim;
     private @Nullable BookieDrain drain;
 
-    /** @param bookiesMayLeave whether a bookie may be removed permanently */
-    ClusterFaults(SimCluster cluster, boolean bookiesMayLeave) {
+    ClusterFaults(SimCluster cluster) {
         this.cluster = cluster;
         this.world = cluster.world();
         this.random = world.random("cluster faults");
-        this.bookiesMayLeave = bookiesMayLeave;
+
         this.wrongClock = switch (random.below(6)) {
             case 0 -> world.metadata()::stepClock;
             case 1 -> world.node("operator").clock()::step;
@@ -132,7 +131,7 @@ final class ClusterFaults {
     private void destroy(ClusterBookie candidate, long nanos) {
         ClusterBookie bookie = victim == null ? candidate : victim;
         victim = bookie;
-        if (bookiesMayLeave && random.below(4) == 0) {
+        if (random.below(4) == 0) {
             bookie.retire();
         } else {
             stop(bookie.node(), bookie::wipe, nanos);
@@ -140,7 +139,7 @@ final class ClusterFaults {
     }
 
     private void startDrain(ClusterBookie bookie) {
-        if (drain == null && bookiesMayLeave) {
+        if (drain == null) {
             drain = new BookieDrain(cluster, bookie, () -> world.later(0, bookie::retire));
         }
     }

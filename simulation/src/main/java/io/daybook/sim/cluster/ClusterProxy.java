@@ -40,7 +40,6 @@ final class ClusterProxy {
     private @Nullable OwnedStreams streams;
     private @Nullable StreamService service;
     private int generation;
-    private boolean suspended;
 
     ClusterProxy(SimCluster cluster, SimNode node, boolean keepsStreams) {
         this.keepsStreams = keepsStreams;
@@ -101,24 +100,10 @@ final class ClusterProxy {
         return response;
     }
 
-    /** Stops the proxy until {@link #resume}. A restart of its node does not start it meanwhile. */
-    void suspend() {
-        suspended = true;
-        node.kill();
-    }
-
-    void resume() {
-        suspended = false;
-        node.kill();
-        node.restart();
-    }
-
     void start() {
         streams = null;
         service = null;
-        if (suspended) {
-            return;
-        }
+
         int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
             Duration idleRelease = random.below(4) == 0 && !keepsStreams ? Duration.ofSeconds(1) : Duration.ofDays(1);

@@ -1,6 +1,5 @@
 package io.daybook.sim.cluster;
 
-import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.ledger.BookieId;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
@@ -54,10 +53,6 @@ final class ClusterRun {
     /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
 
-    /** Whether ZooKeeper's own files are restored while the proxies keep running, against the procedure. */
-    private final boolean restoresFiles;
-
-    private @Nullable MetadataRestore restored;
     private @Nullable BackupRestore reconciled;
 
     ClusterRun(SimWorld world) {
@@ -66,8 +61,8 @@ final class ClusterRun {
         this.cluster = new SimCluster(world);
         this.operator = new Operator(cluster, catalog);
         this.restoreStep = random.flip() ? random.below(STEPS) : -1;
-        this.restoresFiles = restoreStep >= 0 && random.below(8) == 0;
-        this.faults = new ClusterFaults(cluster, !restoresFiles);
+
+        this.faults = new ClusterFaults(cluster);
         this.storage = new StorageChecks(cluster);
         this.poller = new NamePoller(cluster, catalog);
         this.streams = new StreamChecks(cluster, catalog, "checker");
@@ -79,7 +74,7 @@ final class ClusterRun {
             cluster.bookies()
                     .forEach(bookie -> bookie.node().disk().latency(Duration.ofNanos(10_000), Duration.ofMillis(3)));
         }
-        startImporters("first");
+        startImporters();
         operator.create("a");
         operator.create("b");
         if (cluster.isBulk()) {
@@ -90,21 +85,12 @@ final class ClusterRun {
         }
         for (int step = 0; step < STEPS; step++) {
             boolean again = reconciled != null && random.below(STEPS * 2) == 0;
-            if ((step == restoreStep || again) && world.happens("restore")) {
-                if (restoresFiles) {
-                    restoreFiles();
-                } else if (!restoreBackup()) {
-                    return;
-                }
+            if ((step == restoreStep || again) && world.happens("restore") && !restoreBackup()) {
+                return;
             }
             step(Duration.ofSeconds(20));
         }
         faults.end();
-        if (restored != null) {
-            restartProxies();
-            operator.restart();
-            checkForgottenLedgers(restored);
-        }
         if (reconciled != null) {
             reconciled.resumeCollection();
         }
@@ -113,10 +99,9 @@ final class ClusterRun {
         checkSpace();
     }
 
-    private void startImporters(String generation) {
-        importers.values().forEach(Importer::stop);
+    private void startImporters() {
         for (String name : Catalog.NAMES) {
-            String producer = generation + "-" + name;
+            String producer = "first-" + name;
             importers.put(name, new Importer(cluster, catalog, name, producer, Duration.ofMillis(500)));
             for (int i = 0; cluster.isBulk() && i < BULK_IMPORTERS; i++) {
                 importers.put(name + i, new Importer(cluster, catalog, name, producer + i, Duration.ofMillis(1)));
@@ -140,16 +125,10 @@ final class ClusterRun {
         world.runFor(Duration.ofNanos(random.magnitude(10_000_000, pauseMax.toNanos())));
         streams.sampleHeads();
         pollNames();
-        if (restored != null) {
-            restored.checkIds(faults.victim());
-        }
     }
 
-    /** Restored files take names and offsets back without fencing anything, which is why the procedure stops the proxies. */
     private void pollNames() {
-        if (restored == null) {
-            Catalog.NAMES.forEach(poller::poll);
-        }
+        Catalog.NAMES.forEach(poller::poll);
     }
 
     private void appendInBulk(String name) {
@@ -230,30 +209,6 @@ final class ClusterRun {
         return chosen;
     }
 
-    private void restoreFiles() {
-        MetadataRestore restore = new MetadataRestore(cluster, catalog);
-        for (long steps = random.between(1, 5); steps > 0; steps--) {
-            step(Duration.ofSeconds(5));
-        }
-        world.runFor(MetadataRestore.BACKUP_AGE_MIN);
-        // The restore procedure starts new writers only after the bookies. Skip the restore if a proxy is starting now,
-        // or if the backup is too old.
-        if (!restore.isRecent() || cluster.proxies().stream().anyMatch(proxy -> proxy.streams() == null)) {
-            return;
-        }
-        startImporters("second");
-        restore.restore();
-        restored = restore;
-        // A writer acknowledges appends until it notices the restore or its lease ends.
-        world.runFor(cluster.namespaceConfig().writer().ownerLease().multipliedBy(2));
-        // The restored metadata of these streams may list ledgers that were deleted after the backup.
-        catalog.streams().forEach((name, stream) -> {
-            if (!stream.isComplete()) {
-                operator.delete(name);
-            }
-        });
-    }
-
     private void command(String name) {
         String other = anyName();
         int kind = random.below(9);
@@ -319,27 +274,13 @@ final class ClusterRun {
         streams.checkRecords();
     }
 
-    private void checkForgottenLedgers(MetadataRestore restore) {
-        world.runFor(SimCluster.ABSENCE_CONFIRMATION.multipliedBy(3));
-        restore.checkIds(faults.victim());
-        restore.checkCopies(faults.victim());
-        RestoreTool tool = new RestoreTool(cluster);
-        if (random.flip()) {
-            tool.holdInPlace();
-            world.runFor(POLL_INTERVAL.multipliedBy(6));
-        }
-        tool.reconcile(RestoreOptions.immediate(false));
-        operator.deleteNewerStreams();
-        tool.resumeCollection();
-    }
-
     private void checkSpace() {
         await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
         streams.checkRecords();
         if (random.below(4) == 0) {
             Catalog.NAMES.forEach(operator::delete);
             await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
-            if (restored == null && reconciled == null) {
+            if (reconciled == null) {
                 await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
             }
         }

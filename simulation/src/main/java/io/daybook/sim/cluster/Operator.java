@@ -6,8 +6,6 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
-import io.daybook.namespace.StreamName;
-import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
@@ -51,9 +49,8 @@ final class Operator {
 
     private final Catalog catalog;
     private final SimCluster cluster;
-    private final SimNode node;
     private final int recordBytes;
-    private SimCluster.Client client;
+    private final SimCluster.Client client;
     private int fragmentations;
 
     Operator(SimCluster cluster, Catalog catalog) {
@@ -62,17 +59,9 @@ final class Operator {
 
         this.catalog = catalog;
         this.cluster = cluster;
-        this.node = cluster.newNode("operator");
-        this.client = world.await(cluster.connect(node));
+        this.client = world.await(cluster.connect(cluster.newNode("operator")));
         // Under bulk load, an entry holds several records, and must still fit into a journal file.
         this.recordBytes = (int) random.magnitude(cluster.recordBytesMin(), cluster.isBulk() ? 8_000 : 40_000);
-    }
-
-    /** Restarts the client. Restored files can list it as the owner of a stream that it has since released. */
-    void restart() {
-        node.kill();
-        node.restart();
-        client = world.await(cluster.connect(node));
     }
 
     /** Creates a stream with a random retention, unless the name is taken. */
@@ -231,16 +220,6 @@ final class Operator {
             }
             catalog.endChange(name, restored.containsKey(name) ? stream : null);
         });
-    }
-
-    /** Deletes the streams that a restore has created under generated names. */
-    void deleteNewerStreams() {
-        for (String name : untilAcknowledged("list", () -> client.namespace().list(""))) {
-            if (StreamName.isRestored(name)) {
-                untilAcknowledged(
-                        "delete " + name, () -> ignoreMissing(client.namespace().delete(name)));
-            }
-        }
     }
 
     /** Recovers the open segment of a stream, as {@code ledger recover} does. This fences its writer. */

@@ -203,7 +203,7 @@ final class SimCluster {
         Loops loops = node.loops("client", clientLoops);
         Loop loop = loops.of(0);
         LedgerClients.open(ClientConfig.DEFAULT, URI, node.metaStore(), node.transport(), loops, node.entropy())
-                .thenCompose(ledgers -> SameClusterStore.open(node.metaStore(), URI, loop)
+                .thenCompose(ledgers -> SameClusterStore.openForStreams(node.metaStore(), URI, loop, ledgers.metrics())
                         .thenCompose(store -> openNamespace(node, store, ledgers, loops)
                                 .thenApply(namespace -> new Client(store, ledgers, namespace, loops)))
                         .whenComplete(world.checked((client, failure) -> {

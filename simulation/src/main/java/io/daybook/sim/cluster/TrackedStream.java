@@ -98,11 +98,6 @@ final class TrackedStream {
                 + 1;
     }
 
-    /** Removes the acknowledgements that a backup taken at {@code nanos} cannot contain. */
-    void rollBack(long nanos) {
-        acknowledged.values().forEach(list -> list.removeIf(each -> each.receivedNanos() >= nanos));
-    }
-
     /** Records the retention limit that is about to be set on a stream that had none. */
     void limit(Retention next) {
         retention = next;
@@ -118,11 +113,6 @@ final class TrackedStream {
 
     boolean isDeletionRequested() {
         return deletionRequested;
-    }
-
-    /** Returns whether all ledgers with records of this stream must still exist. */
-    boolean isComplete() {
-        return !deletionRequested && truncatedBefore == 0 && !retention.limited();
     }
 
     /**

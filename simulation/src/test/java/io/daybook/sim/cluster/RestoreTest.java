@@ -19,6 +19,8 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
@@ -85,7 +87,7 @@ class RestoreTest {
     /** What is restored: a backup, or the files of ZooKeeper. */
     enum Source {
         BACKUP,
-        /** The files, without {@code cluster restore --in-place}. */
+        /** The files, without a recorded rollback, as with bookies of an earlier release. */
         FILES,
         IN_PLACE
     }
@@ -941,7 +943,7 @@ class RestoreTest {
         SimMetadata.Backup files = world.metadata().backup();
         byte[] file = source == Source.BACKUP ? tool.backUp() : new byte[0];
         return () -> {
-            world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+            world.runFor(BackupRestore.FILES_AGE_MIN);
             application.kill();
             cluster.proxies().forEach(proxy -> proxy.node().kill());
             world.metadata().outage(true);
@@ -954,10 +956,15 @@ class RestoreTest {
             if (source == Source.BACKUP) {
                 tool.load(file);
             } else if (source == Source.IN_PLACE) {
-                world.runFor(MetadataRestore.BACKUP_AGE_MIN);
+                world.runFor(BackupRestore.FILES_AGE_MIN);
                 tool.holdInPlace();
             }
             world.runFor(Duration.ofSeconds(30));
+            if (source == Source.FILES) {
+                SimNode editor = cluster.newNode("editor");
+                world.await(new RestoreReports(editor.metaStore(), cluster.layout())
+                        .advanceRollback(Rollback.NONE, editor.loop("main")));
+            }
         };
     }
 

@@ -41,22 +41,23 @@ public final class RestoreMutations {
 
     /** Returns a stream's node from a backup without its owner, and held unless the stream is deleted. */
     public static byte[] hold(byte[] node) {
+        return hold(node, false, false);
+    }
+
+    /** Holds a stream, and optionally keeps the {@link #backupEnd} and {@link #shortenedEnd} of an earlier restore. */
+    public static byte[] hold(byte[] node, boolean keepBackupEnd, boolean keepShortenedEnd) {
         StreamRecord.Builder stream =
                 StreamMetadataFormat.parse(node).toBuilder().clearOwner();
         if (stream.getState() != StreamState.DELETING) {
-            stream.setBackupEnd(stream.getTail().getNextOffset()).clearShortenedEnd();
+            if (!keepBackupEnd || !stream.hasBackupEnd()) {
+                stream.setBackupEnd(stream.getTail().getNextOffset());
+            }
+            if (!keepShortenedEnd) {
+                stream.clearShortenedEnd();
+            }
             stream.getConfigBuilder().setWriters(AllowedWriters.NONE_UNTIL_RECONCILED);
         }
         return stream.build().toByteArray();
-    }
-
-    /** Holds a stream that this restore may have released already, and keeps the end that it had in the backup. */
-    public static byte[] holdAgain(byte[] node) {
-        StreamRecord before = StreamMetadataFormat.parse(node);
-        StreamRecord.Builder held = StreamMetadataFormat.parse(hold(node)).toBuilder();
-        return (before.hasBackupEnd() ? held.setBackupEnd(before.getBackupEnd()) : held)
-                .build()
-                .toByteArray();
     }
 
     /** Returns whether a stream waits for its reconciliation with the bookies. */
@@ -232,8 +233,10 @@ public final class RestoreMutations {
                                     + 1);
                     StreamRecord.Builder stored = current.stored().toBuilder();
                     stored.getConfigBuilder().setWriters(AllowedWriters.ANY);
-                    if (shortened && !stored.hasShortenedEnd()) {
-                        stored.setShortenedEnd(Math.max(current.endOfEnded(), current.head()));
+                    if (shortened) {
+                        stored.setShortenedEnd(Math.min(
+                                shortenedEnd(current).orElse(Long.MAX_VALUE),
+                                Math.max(current.endOfEnded(), current.head())));
                     }
                     next.stored = stored.build();
                 }));

@@ -454,7 +454,13 @@ public final class ZooKeeperMetaStore implements MetaStore {
         }
         Stat stat = response.getStat();
         byte[] data = response.getData() == null ? EMPTY : response.getData();
-        return new Node(data, stat.getVersion(), stat.getCversion(), stat.getCtime(), stat.getEphemeralOwner());
+        return new Node(
+                data,
+                stat.getVersion(),
+                stat.getCversion(),
+                stat.getCtime(),
+                stat.getEphemeralOwner(),
+                stat.getMtime());
     }
 
     private static CuratorOp toCurator(Op operation, TransactionOp builder) throws Exception {

@@ -132,7 +132,11 @@ public final class ProxyProcess implements AutoCloseable {
         ClusterBinding binding = new ClusterBinding(
                 cluster.store(), layout, ledgers, namespaceConfig.streamRoot(), namespaceConfig.namespace(), loop);
         SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout, loop);
-        AccessStore access = new AccessStore(store, binding.resolve().join(), loop);
+        AccessStore access = new AccessStore(
+                SameClusterStore.openForStreams(cluster.store(), cluster.uri(), loop, new Metrics())
+                        .join(),
+                binding.resolve().join(),
+                loop);
 
         // Decoding many offsets or scanning many streams on a loop of the streams would delay appends.
         ThreadLoop lagLoop = ThreadLoop.start("db-lag", SystemClock.INSTANCE);

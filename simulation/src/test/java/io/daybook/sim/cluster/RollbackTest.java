@@ -1,0 +1,223 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Rollback;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** ZooKeeper is started from older files while the clients keep running. */
+class RollbackTest {
+    private static final Duration SETTLE = Duration.ofSeconds(30);
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world);
+    private final RestoreTool tool = new RestoreTool(cluster);
+    private final SimNode editor = cluster.newNode("editor");
+    private final Namespace namespace = connect("application");
+    private final StreamId stream =
+            world.await(namespace.create("s", StreamConfig.DEFAULT)).id();
+
+    @BeforeEach
+    void writeFirstSegment() {
+        write(namespace, 0, 5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rejectsWritersBeforeAnyBookieHasDetectedTheRollback(boolean newClient) {
+        SimMetadata.Backup files = world.metadata().backup();
+        write(namespace, 5, 10);
+        rollBack(files, () -> cluster.bookies().forEach(bookie -> bookie.node().pause(Duration.ofSeconds(4))));
+
+        CompletableFuture<Namespace> client = newClient
+                ? cluster.connect(cluster.newNode("new")).thenApply(SimCluster.Client::namespace)
+                : CompletableFuture.completedFuture(namespace);
+        CompletableFuture<AppendResult> early = client.thenCompose(each -> each.openWriter("s"))
+                .thenCompose(writer -> writer.append(LogRecord.of("10")));
+        world.runFor(SETTLE);
+
+        assertThat(early).isNotCompleted();
+        assertThat(stored().getSegmentsCount()).isOne();
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @Test
+    void tellsClientsHowToEndTheRollback() {
+        loseSegment(5, 10);
+
+        CompletableFuture<StreamWriter> refused = namespace.openWriter("s");
+        world.runFor(Duration.ofMinutes(3));
+        assertThat(refused)
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withStackTraceContaining("cluster restore --in-place");
+
+        restore();
+        write(namespace, 10, 11);
+        checkRecords(11);
+    }
+
+    @Test
+    void leavesReleasedStreamsAloneWhenTheCommandIsRepeated() {
+        // The reconciliation counts bookies that have lost data as unreliable, so it marks the stream as shortened.
+        cluster.bookies().subList(0, 2).forEach(bookie -> {
+            bookie.wipe();
+            bookie.node().restart();
+            world.runFor(Duration.ofMinutes(10));
+        });
+        loseSegment(5, 10);
+        restore();
+        write(namespace, 10, 12);
+        world.runFor(SETTLE);
+        StreamRecord released = stored();
+        assertThat(released.getShortenedEnd()).isEqualTo(10);
+
+        Findings repeated = restore();
+
+        assertThat(stored().getEpoch()).isEqualTo(released.getEpoch());
+        assertThat(stored().getShortenedEnd()).isEqualTo(10);
+        assertThat(stored().getBackupEnd()).isEqualTo(5);
+        assertThat(repeated.count(LedgerOutcome.LOST)).isZero();
+    }
+
+    @Test
+    void replacesTheBackupEndOfAFinishedRestoreAfterAnInterruptedHold() {
+        loseSegment(5, 10);
+        restore();
+        tool.resumeCollection();
+        loseSegment(10, 15);
+        world.await(reports().advanceRollback(Rollback.HOLDING, editor.loop("main")));
+
+        restore();
+
+        assertThat(stored().getBackupEnd()).isEqualTo(10);
+        checkRecords(15);
+    }
+
+    @Test
+    void keepsTheBackupEndOfARestoreDuringWhichTheFilesWereCopied() {
+        loseSegment(5, 10);
+        restore();
+        loseSegment(10, 15);
+
+        restore();
+
+        assertThat(stored().getBackupEnd()).isEqualTo(5);
+        checkRecords(15);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void staysAvailableWhenABookieReturnsAfterTheRollbackHasEnded(boolean onlyResumed) {
+        ClusterBookie late = cluster.bookies().get(0);
+        SimMetadata.Backup files = world.metadata().backup();
+        world.runFor(Duration.ofMinutes(2));
+        rollBack(files, () -> late.node().kill());
+        world.runFor(SETTLE);
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+        if (onlyResumed) {
+            tool.resumeCollection();
+        } else {
+            restore();
+        }
+
+        late.node().restart();
+        world.runFor(SETTLE);
+
+        assertThat(rollback()).isEqualTo(Rollback.NONE);
+        write(connect("new"), 5, 6);
+        checkRecords(6);
+    }
+
+    /** Writes a segment, and rolls the metadata back to the time before it. */
+    private void loseSegment(int from, int to) {
+        SimMetadata.Backup files = world.metadata().backup();
+        write(namespace, from, to);
+        rollBack(files, () -> {});
+        world.runFor(SETTLE);
+    }
+
+    private void rollBack(SimMetadata.Backup files, Runnable beforeStart) {
+        world.runFor(BackupRestore.FILES_AGE_MIN);
+        world.metadata().outage(true);
+        world.runFor(BackupRestore.FILES_OUTAGE);
+        world.metadata().restore(files);
+        beforeStart.run();
+        world.metadata().outage(false);
+    }
+
+    private Findings restore() {
+        tool.holdInPlace();
+        Findings findings =
+                tool.reconcile(new RestoreOptions(Map.of(), List.of(), List.of(), SETTLE, true, false, true));
+        assertThat(findings.count(LedgerOutcome.HELD)).isZero();
+        return findings;
+    }
+
+    private Namespace connect(String node) {
+        return world.await(cluster.connect(cluster.newNode(node))).namespace();
+    }
+
+    private void write(Namespace client, int from, int to) {
+        StreamWriter writer = world.await(client.openWriter("s"));
+        for (int offset = from; offset < to; offset++) {
+            assertThat(world.await(writer.append(LogRecord.of(Integer.toString(offset))))
+                            .firstOffset())
+                    .isEqualTo(offset);
+        }
+        world.await(writer.close());
+    }
+
+    private void checkRecords(int tail) {
+        try (StreamReader reader = world.await(namespace.openReader("s"))) {
+            for (int offset = 0; offset < tail; offset++) {
+                assertThat(world.await(reader.next(1, 1, SETTLE)))
+                        .extracting(ReadRecord::text)
+                        .containsExactly(Integer.toString(offset));
+            }
+        }
+    }
+
+    private RestoreReports reports() {
+        return new RestoreReports(editor.metaStore(), cluster.layout());
+    }
+
+    private Rollback rollback() {
+        return world.await(reports().rollback(editor.loop("main")));
+    }
+
+    private StreamRecord stored() {
+        NamespaceLayout layout = NamespaceLayout.of(
+                cluster.namespaceConfig().streamRoot(),
+                cluster.namespaceConfig().namespace());
+        return StreamMetadataFormat.parse(
+                Objects.requireNonNull(world.metadata().node(layout.stream(stream)))
+                        .data());
+    }
+}
