@@ -71,6 +71,42 @@ class DevProcessTest {
         }
     }
 
+    @Test
+    @Tag("process")
+    void restoresTheRecordsThatOlderMetadataLacks(@TempDir Path directory) throws Exception {
+        Path data = directory.resolve("data");
+        try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {
+            String metadata = field(dev.awaitReady(), "metadata");
+            append(metadata, "one");
+            Directories.copy(data.resolve("zookeeper"), directory.resolve("older"));
+            append(metadata, "two");
+            dev.signal("TERM");
+            dev.exitCode();
+        }
+        Files.move(data.resolve("zookeeper"), directory.resolve("newer"));
+        Files.move(directory.resolve("older"), data.resolve("zookeeper"));
+
+        try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {
+            append(field(dev.awaitReady(), "metadata"), "three");
+            try (DaybookProcess read = start(directory, "stream", "read", "orders")) {
+                assertThat(read.output()).as(read.errors()).isEqualTo("one\ntwo\nthree\n");
+            }
+            dev.kill();
+        }
+    }
+
+    private static void append(String metadata, String line) {
+        CommandOutcome.daybook(
+                        (line + "\n").getBytes(StandardCharsets.UTF_8),
+                        "stream",
+                        "append",
+                        "orders",
+                        "--create",
+                        "--metadata",
+                        metadata)
+                .assertSucceeded(1);
+    }
+
     private static String get(HttpRequest.Builder request) throws Exception {
         return HttpClient.newHttpClient()
                 .send(request.build(), BodyHandlers.ofString())

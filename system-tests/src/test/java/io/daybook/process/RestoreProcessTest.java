@@ -1,8 +1,10 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -113,6 +115,43 @@ class RestoreProcessTest {
             assertThat(survivor.describe("new").segments().get(0).ledger()).isGreaterThanOrEqualTo(1L << 32);
         }
         cluster("audit");
+        cluster("resume-gc", "--yes");
+    }
+
+    @Test
+    void keepsRunningClientsFromUsingOffsetsAgainAfterARollback() throws Exception {
+        String port = Integer.toString(TestPorts.reserve());
+        Path files = directory.resolve("zookeeper");
+        DaybookProcess zooKeeper = start("zookeeper", "--data", files.toString(), "--port", port);
+        metadata = zooKeeper.awaitReady().split("metadata=")[1].split(" ")[0];
+        cluster("init");
+        for (DaybookProcess bookie : List.of(startBookie(0), startBookie(1), startBookie(2))) {
+            bookie.awaitReady();
+        }
+
+        try (Daybook survivor = Daybook.connect(metadata)) {
+            survivor.create("s");
+            assertContinues(survivor, "s", 0);
+            Path older = directory.resolve("older");
+            Directories.copy(files, older);
+            assertContinues(survivor, "s", 1);
+            zooKeeper.kill();
+            start("zookeeper", "--data", older.toString(), "--port", port).awaitReady();
+            Awaitility.await()
+                    .atMost(WAIT_MAX)
+                    .until(() -> CommandOutcome.daybook("cluster", "restore-report", "--metadata", metadata)
+                            .text()
+                            .contains("missing"));
+
+            assertThatThrownBy(() -> survivor.openWriter("s")).hasStackTraceContaining("cluster restore --in-place");
+            assertThat(CommandOutcome.daybook(
+                                    "cluster", "resume-gc", "--yes", "--accept-data-loss", "--metadata", metadata)
+                            .code())
+                    .isNotZero();
+            cluster("restore", "--in-place", "--yes");
+
+            assertContinues(survivor, "s", 2);
+        }
         cluster("resume-gc", "--yes");
     }
 

@@ -30,6 +30,9 @@ import org.slf4j.LoggerFactory;
 final class RestoreDetector {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
 
+    /** An id that is further ahead of the generator may have been chosen by an application, so it proves no rollback. */
+    private static final long IDS_PER_HEARTBEAT_MAX = 10_000;
+
     private final Identity identity;
     private final Identity.Context context;
     private final Heartbeats heartbeats;
@@ -104,7 +107,7 @@ final class RestoreDetector {
         return heartbeats
                 .read(identity.bookie(), loop)
                 .thenCompose(stored -> reportIfRolledBack(stored)
-                        .thenCompose(reported -> wasRestored(stored == null ? null : stored.value()))
+                        .thenCompose(reported -> wasRestored(stored))
                         .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
@@ -149,14 +152,16 @@ final class RestoreDetector {
                 : loop.completed(null);
     }
 
-    private Promise<Boolean> wasRestored(@Nullable Heartbeat stored) {
+    private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {
+        Heartbeat stored = node == null ? null : node.value();
         if (handlingRestore
                 || (lastHeartbeat != null && (stored == null || stored.sequence() < lastHeartbeat.sequence()))) {
             return loop.completed(true);
         }
         long highest = guard.highestLedger();
-        boolean covered = stored == null || highest <= Math.min(stored.highestLedger(), previousHighestLedgerId);
-        return covered ? loop.completed(false) : wasCreationLost(highest);
+        return node == null || highest <= Math.min(node.value().highestLedger(), previousHighestLedgerId)
+                ? loop.completed(false)
+                : wasCreationLost(highest, node.version());
     }
 
     /**
@@ -164,11 +169,17 @@ final class RestoreDetector {
      * last heartbeat. Missing metadata alone does not prove a restore, because BookKeeper clients delete ledgers
      * without a tombstone.
      */
-    private Promise<Boolean> wasCreationLost(long ledger) {
+    private Promise<Boolean> wasCreationLost(long ledger, int heartbeatVersion) {
         return survey.creationToken(ledger)
                 .thenCompose(token -> token == 0 ? loop.<@Nullable Reason>completed(null) : survey.classify(ledger))
                 .thenCompose(reason -> reason == Reason.MISSING
-                        ? generator().next(loop).thenApply(next -> next.value() <= ledger)
+                        ? generator()
+                                .next(loop)
+                                .thenCompose(
+                                        next -> next.value() <= ledger && ledger - next.value() <= IDS_PER_HEARTBEAT_MAX
+                                                ? reports.reportRollback(identity.bookie(), heartbeatVersion, loop)
+                                                        .thenApply(reported -> true)
+                                                : loop.completed(next.value() <= ledger))
                         : loop.completed(reason == Reason.REUSED));
     }
 

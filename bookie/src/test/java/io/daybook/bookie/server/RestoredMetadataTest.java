@@ -22,6 +22,7 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.identity.BookieAddresses;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
@@ -146,6 +147,7 @@ final class RestoredMetadataTest {
         start();
 
         assertThat(reported()).isEqualTo(Map.of(Reason.MISSING, new LedgerRanges(1, lost.toString())));
+        assertThat(world.await(reports.rollback(loop))).isEqualTo(Rollback.DETECTED);
     }
 
     @Test

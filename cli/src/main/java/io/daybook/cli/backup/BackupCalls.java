@@ -16,6 +16,7 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.Heartbeats;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /** Connects the commands to the operations of the module {@code backup}. */
 public final class BackupCalls {
     /** How long a restore waits for the bookies. */
-    public static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
+    static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
 
     private BackupCalls() {}
 
@@ -85,21 +86,58 @@ public final class BackupCalls {
         return "'daybook cluster restore %s --yes'".formatted(state.isInPlace() ? "--in-place" : "FILE");
     }
 
-    /** Reads the state of a rollback. */
+    /** Reads the state of a rollback, after the bookies have had time to detect one. */
     public static Rollback rollback(Connection connection) {
+        new Heartbeats(connection.store(), connection.layout())
+                .awaitRecent(connection.loop())
+                .join();
         return new RestoreReports(connection.store(), connection.layout())
                 .rollback(connection.loop())
                 .join();
     }
 
     /** Calls {@link Reconciliation#holdInPlace}. */
-    public static void holdInPlace(Connection connection, WriterConfig settings, boolean forced) {
+    static void holdInPlace(Connection connection, WriterConfig settings, boolean forced) {
         try (RepairAccess access = connection.retryingRepairs()) {
             reconciliation(connection, access, List.of(), settings)
                     .holdInPlace(forced)
                     .join();
         }
         System.err.println("the streams are held");
+    }
+
+    /**
+     * Reconciles the streams with the running bookies, and prints the rows that concern streams. If a rollback is pending, first holds the streams
+     * and waits for the reports of the bookies.
+     */
+    public static void repair(Connection connection, WriterConfig settings, boolean acceptDataLoss) {
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
+        boolean rolledBack = rollback(connection) != Rollback.NONE;
+        if (rolledBack) {
+            holdInPlace(connection, settings, false);
+        } else if (restore != null && !restore.reconciled()) {
+            System.err.println("streams are still held; finish the restore with " + restoreCommand(restore));
+            return;
+        }
+        RestoreOptions options = new RestoreOptions(
+                Map.of(),
+                List.of(),
+                List.of(),
+                rolledBack ? DEFAULT_WAIT : Duration.ZERO,
+                rolledBack,
+                false,
+                acceptDataLoss);
+        try (RepairAccess access = connection.retryingRepairs()) {
+            reconcile(connection, reconciliation(connection, access, List.of(), settings), options).outcomes().stream()
+                    .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())
+                    .forEach(row -> System.err.printf(
+                            "stream %s%s: %s: %s%n",
+                            row.stream(),
+                            row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
+                            row.outcome(),
+                            row.reason()));
+        }
     }
 
     /** Prepares a reconciliation of {@code namespaces}, and of those below the default stream root. */
@@ -119,7 +157,7 @@ public final class BackupCalls {
     }
 
     /** Runs a reconciliation, corrects the Kafka offsets that it has made stale, and records its end. */
-    public static Findings reconcile(Connection connection, Reconciliation reconciliation, RestoreOptions options) {
+    static Findings reconcile(Connection connection, Reconciliation reconciliation, RestoreOptions options) {
         Findings findings = reconciliation.run(options).join();
         if (options.dryRun()) {
             return findings;

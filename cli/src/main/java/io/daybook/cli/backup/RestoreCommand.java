@@ -52,7 +52,6 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"", "Example: daybook cluster restore metadata.backup --dry-run"})
 public final class RestoreCommand extends ConnectedCommand {
-
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
@@ -185,7 +184,10 @@ public final class RestoreCommand extends ConnectedCommand {
     private int reconcile(
             Connection connection, Map<BookieId, Long> incarnations, List<String> namespaces, boolean justLoaded) {
         if (loadOnly) {
-            System.err.println("streams reject writers until you run the command without --load-only");
+            System.err.println(
+                    inPlace
+                            ? "held streams are unavailable until you run the command without --load-only"
+                            : "streams reject writers until you run the command without --load-only");
             return ExitCode.OK;
         }
         Loop loop = connection.loop();

@@ -1,6 +1,5 @@
 package io.daybook.cli.cluster;
 
-import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.bookie.repair.UnassignedCopies;
 import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.connection.ConnectedCommand;
@@ -14,12 +13,10 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
-import io.daybook.ledger.metadata.RestoreState;
-import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -42,7 +39,7 @@ final class RestoreReportCommand extends ConnectedCommand {
     @Option(
             names = "--repair",
             description =
-                    "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them; also give streams the rewritten segments that they lack, and create the streams that the metadata lacks")
+                    "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them; also give streams the rewritten segments that they lack, and create the streams that the metadata lacks; includes 'cluster restore --in-place' if that is due")
     private boolean repair;
 
     @Option(names = "--accept-data-loss", description = "with --repair, continue without the bookies that are missing")
@@ -66,49 +63,13 @@ final class RestoreReportCommand extends ConnectedCommand {
             return ExitCode.OK;
         }
         if (repair) {
-            reconcileStreams(connection);
-            reassign(connection, reports);
+            BackupCalls.repair(connection, client.read().streams(), acceptDataLoss);
+            reassign(connection, Objects.requireNonNullElse(read(connection), reports));
         }
         System.err.println("the metadata was restored from a backup, and garbage collection is stopped;"
                 + " finish 'daybook cluster restore' (with --in-place if ZooKeeper's own files were restored),"
                 + " salvage what you need, then run 'daybook cluster resume-gc'");
         return ExitCode.PROBLEMS;
-    }
-
-    private void reconcileStreams(Connection connection) {
-        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
-                .join();
-        boolean rolledBack = BackupCalls.rollback(connection) != Rollback.NONE;
-        if (rolledBack) {
-            BackupCalls.holdInPlace(connection, client.read().streams(), false);
-        } else if (restore != null && !restore.reconciled()) {
-            System.err.println(
-                    "streams are still held; finish the restore with " + BackupCalls.restoreCommand(restore));
-            return;
-        }
-        try (RepairAccess access = connection.retryingRepairs()) {
-            BackupCalls.reconcile(
-                            connection,
-                            BackupCalls.reconciliation(
-                                    connection, access, List.of(), client.read().streams()),
-                            new RestoreOptions(
-                                    Map.of(),
-                                    List.of(),
-                                    List.of(),
-                                    rolledBack ? BackupCalls.DEFAULT_WAIT : Duration.ZERO,
-                                    rolledBack,
-                                    false,
-                                    acceptDataLoss))
-                    .outcomes()
-                    .stream()
-                    .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())
-                    .forEach(row -> System.err.printf(
-                            "stream %s%s: %s: %s%n",
-                            row.stream(),
-                            row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
-                            row.outcome(),
-                            row.reason()));
-        }
     }
 
     private static void reassign(Connection connection, List<Versioned<RestoreReport>> reports) {

@@ -47,10 +47,9 @@ final class ResumeGcCommand extends ConnectedCommand {
             System.err.println("garbage collection is not stopped; nothing to do");
             return ExitCode.OK;
         }
-        RestoreState restore = BackupCalls.rollback(connection) == Rollback.HOLDING
-                ? new RestoreState(RestoreState.IN_PLACE, false)
-                : RestoreState.read(connection.store(), connection.layout(), connection.loop())
-                        .join();
+        boolean rolledBack = BackupCalls.rollback(connection) != Rollback.NONE;
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
         if (restore != null && !restore.reconciled()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -62,7 +61,14 @@ final class ResumeGcCommand extends ConnectedCommand {
         try (RepairAccess access = connection.retryingRepairs()) {
             Reconciliation reconciliation = BackupCalls.reconciliation(
                     connection, access, List.of(), client.read().streams());
-            verifyStreams(reconciliation.check().join());
+            Findings findings = reconciliation.check().join();
+            // Only the restore examines all streams, and waits for all bookies.
+            if (rolledBack && !reconciliation.namespaces().isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.REFUSED,
+                        "ZooKeeper was started from older files, so streams may lack their newest records; run 'daybook cluster restore --in-place --yes' first");
+            }
+            verifyStreams(findings);
             long copies =
                     reports.stream().mapToLong(report -> report.value().count()).sum();
             if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {

@@ -10,6 +10,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.LastAddress;
 import io.daybook.bookie.server.AdminConfig;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.connection.Connection;
@@ -22,11 +23,13 @@ import io.daybook.cli.support.Ports;
 import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.cli.tls.DevCertificates;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.server.AdminSettings;
 import io.daybook.proxy.server.NamespaceSurvey;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.writer.WriterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,11 +177,8 @@ public final class DevCommand implements Callable<Integer> {
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());
-                ProxyProcess proxy = Connection.startProxy(
-                        cluster.uri().toString(),
-                        client,
-                        NamespaceConfig.DEFAULT.withWriter(clientSettings.streams()),
-                        proxyConfig)) {
+                ProxyProcess proxy =
+                        startProxy(cluster.uri().toString(), client, clientSettings.streams(), proxyConfig)) {
             admins.serve(cluster);
             lastAddress.save(proxy.address());
             Optional<HostPort> kafka = proxy.kafkaAddress();
@@ -205,6 +205,18 @@ public final class DevCommand implements Callable<Integer> {
                 }
             }
         }
+    }
+
+    /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
+    private static ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
+        try (Connection connection = Connection.open(uri, client)) {
+            if (BackupCalls.rollback(connection) != Rollback.NONE) {
+                BackupCalls.repair(connection, streams, false);
+                System.err.println(
+                        "the metadata was older than the bookies; check 'daybook cluster restore-report', and then run 'daybook cluster resume-gc'");
+            }
+        }
+        return Connection.startProxy(uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy);
     }
 
     /** Names the file of the admin token too, because the user does not know a temporary data directory. */

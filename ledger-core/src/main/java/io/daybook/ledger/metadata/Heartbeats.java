@@ -8,7 +8,6 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +100,8 @@ public final class Heartbeats {
     Promise<Void> awaitNext(Loop loop) {
         Deadline deadline = Deadline.after(loop.clock(), WAIT_MAX);
         return registered(loop)
+                .thenApply(
+                        names -> names.stream().map(name -> parent + "/" + name).toList())
                 .thenCompose(paths -> Async.forEach(
                         loop,
                         paths,
@@ -130,25 +131,14 @@ public final class Heartbeats {
     }
 
     private void pollRecent(Map<String, Integer> firstVersions, Deadline deadline, Promise<Void> confirmed, Loop loop) {
-        List<Boolean> recent = new ArrayList<>();
         registered(loop)
-                .thenCompose(paths -> Async.forEach(
-                        loop,
-                        paths,
-                        AWAITED_BOOKIES_MAX,
-                        path -> store.get(path, loop).thenAccept(node -> {
-                            if (node != null) {
-                                // The version shows a new heartbeat even if this clock differs from that of the store.
-                                recent.add(
-                                        firstVersions.computeIfAbsent(path, first -> node.version()) != node.version()
-                                                || Math.abs(loop.clock().millis() - node.modifiedMillis())
-                                                        <= RECENT.toMillis());
-                            }
-                        })))
+                .thenCompose(
+                        names -> Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(name, firstVersions, loop)))
                 .onComplete(
-                        done -> {
-                            if (recent.isEmpty()
-                                    || Collections.frequency(recent, true) > recent.size() / 2
+                        ages -> {
+                            int outdated = Collections.frequency(ages, Age.OUTDATED);
+                            if (outdated == 0
+                                    || Collections.frequency(ages, Age.RECENT) > outdated
                                     || deadline.expired(loop.clock())) {
                                 confirmed.complete(null);
                             } else {
@@ -160,23 +150,40 @@ public final class Heartbeats {
                         confirmed::completeExceptionally);
     }
 
-    /** Lists the heartbeat paths of some writable bookies. They need not exist. */
+    private enum Age {
+        RECENT,
+        OUTDATED,
+        NO_HEARTBEAT
+    }
+
+    private Promise<Age> age(String bookie, Map<String, Integer> firstVersions, Loop loop) {
+        return store.get(parent + "/" + bookie, loop).thenCompose(node -> {
+            if (node == null) {
+                return loop.completed(Age.NO_HEARTBEAT);
+            }
+            // The version shows a new heartbeat even if this clock differs from that of the store.
+            if (firstVersions.computeIfAbsent(bookie, first -> node.version()) != node.version()
+                    || Math.abs(loop.clock().millis() - node.modifiedMillis()) <= RECENT.toMillis()) {
+                return loop.completed(Age.RECENT);
+            }
+            // A bookie writes a heartbeat before it registers, so a much later registration is that of a BookKeeper
+            // bookie with the same id.
+            return store.get(registry + "/" + bookie, loop)
+                    .thenApply(registration -> registration == null
+                                    || registration.createdMillis() - node.modifiedMillis() > RECENT.toMillis()
+                            ? Age.NO_HEARTBEAT
+                            : Age.OUTDATED);
+        });
+    }
+
+    /** Lists the ids of some writable bookies. */
     private Promise<List<String>> registered(Loop loop) {
         return store.children(registry, loop)
                 .thenApply(names -> (names == null ? List.<String>of() : names)
                         .stream()
                                 .filter(name -> !name.equals(READ_ONLY))
                                 .limit(AWAITED_BOOKIES_MAX)
-                                .map(name -> parent + "/" + name)
                                 .toList());
-    }
-
-    /** Lists the bookies that have a heartbeat; the result may be stale. */
-    Promise<List<BookieId>> list(Loop loop) {
-        return store.children(parent, loop)
-                .thenApply(names -> names == null
-                        ? List.of()
-                        : names.stream().map(BookieId::new).toList());
     }
 
     String path(BookieId bookie) {

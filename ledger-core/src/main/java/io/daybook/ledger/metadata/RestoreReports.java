@@ -157,28 +157,8 @@ public final class RestoreReports {
             if (state != null && state.isInPlace()) {
                 deletions.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
             }
-            return unreportedHeartbeats(reviewed, loop).thenCompose(paths -> {
-                paths.forEach(path -> deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
-                return writes.multi(deletions, parent, node -> node == null, loop);
-            });
+            return writes.multi(deletions, parent, node -> node == null, loop);
         });
-    }
-
-    /** Finds the heartbeats because of which a bookie that returns later would report the pending rollback again. */
-    private Promise<List<String>> unreportedHeartbeats(List<Versioned<RestoreReport>> reports, Loop loop) {
-        Heartbeats heartbeats = new Heartbeats(store, layout);
-        List<BookieId> reported = reports.stream()
-                .map(Versioned::value)
-                .filter(RestoreReport::complete)
-                .map(RestoreReport::bookie)
-                .toList();
-        return rollback(loop)
-                .thenCompose(rollback ->
-                        rollback == Rollback.NONE ? loop.completed(List.<BookieId>of()) : heartbeats.list(loop))
-                .thenApply(bookies -> bookies.stream()
-                        .filter(bookie -> !reported.contains(bookie))
-                        .map(heartbeats::path)
-                        .toList());
     }
 
     private String path(BookieId bookie) {

@@ -44,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Assembles the direct client. Applications use {@link Daybook#connect} or {@link Daybook#connectAsync} instead. In a
@@ -216,14 +217,20 @@ public final class Namespaces {
         return SameClusterStore.openForStreams(
                         cluster.store(), cluster.uri(), cluster.loops().of(0), ledgers.metrics())
                 .thenCompose(store -> open(
-                        config,
-                        store,
-                        ledgers,
-                        cluster.loops(),
-                        new SecureEntropy(),
-                        SystemClock.INSTANCE,
-                        Buffers.POOL,
-                        closeAfter));
+                                config,
+                                store,
+                                ledgers,
+                                cluster.loops(),
+                                new SecureEntropy(),
+                                SystemClock.INSTANCE,
+                                Buffers.POOL,
+                                Stream.concat(Stream.<Runnable>of(store::close), closeAfter.stream())
+                                        .toList())
+                        .whenComplete((namespace, failure) -> {
+                            if (failure != null) {
+                                store.close();
+                            }
+                        }));
     }
 
     /**

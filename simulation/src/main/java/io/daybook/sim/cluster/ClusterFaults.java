@@ -22,7 +22,6 @@ final class ClusterFaults {
     private final SimCluster cluster;
     private final SimWorld world;
     private final SimRandom random;
-
     private final Consumer<Duration> wrongClock;
     private Duration totalSkew = Duration.ZERO;
     private @Nullable ClusterBookie victim;
@@ -32,7 +31,6 @@ final class ClusterFaults {
         this.cluster = cluster;
         this.world = cluster.world();
         this.random = world.random("cluster faults");
-
         this.wrongClock = switch (random.below(6)) {
             case 0 -> world.metadata()::stepClock;
             case 1 -> world.node("operator").clock()::step;

@@ -103,7 +103,6 @@ final class ClusterProxy {
     void start() {
         streams = null;
         service = null;
-
         int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
             Duration idleRelease = random.below(4) == 0 && !keepsStreams ? Duration.ofSeconds(1) : Duration.ofDays(1);

@@ -61,7 +61,6 @@ final class ClusterRun {
         this.cluster = new SimCluster(world);
         this.operator = new Operator(cluster, catalog);
         this.restoreStep = random.flip() ? random.below(STEPS) : -1;
-
         this.faults = new ClusterFaults(cluster);
         this.storage = new StorageChecks(cluster);
         this.poller = new NamePoller(cluster, catalog);

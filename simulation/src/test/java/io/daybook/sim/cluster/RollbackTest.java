@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.Heartbeats;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.Namespace;
@@ -132,20 +135,15 @@ class RollbackTest {
         checkRecords(15);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void staysAvailableWhenABookieReturnsAfterTheRollbackHasEnded(boolean onlyResumed) {
+    @Test
+    void staysAvailableWhenABookieReturnsAfterTheRollbackHasEnded() {
         ClusterBookie late = cluster.bookies().get(0);
         SimMetadata.Backup files = world.metadata().backup();
         world.runFor(Duration.ofMinutes(2));
         rollBack(files, () -> late.node().kill());
         world.runFor(SETTLE);
         assertThat(rollback()).isEqualTo(Rollback.DETECTED);
-        if (onlyResumed) {
-            tool.resumeCollection();
-        } else {
-            restore();
-        }
+        restore();
 
         late.node().restart();
         world.runFor(SETTLE);
@@ -153,6 +151,25 @@ class RollbackTest {
         assertThat(rollback()).isEqualTo(Rollback.NONE);
         write(connect("new"), 5, 6);
         checkRecords(6);
+    }
+
+    @Test
+    void doesNotWaitForBookKeeperBookiesThatHaveTakenOverTheIds() {
+        cluster.bookies().forEach(bookie -> bookie.node().kill());
+        world.runFor(Duration.ofMinutes(2));
+        for (ClusterBookie bookie : cluster.bookies()) {
+            world.await(editor.metaStore()
+                    .create(
+                            cluster.layout().root() + "/available/" + bookie.id(),
+                            new byte[0],
+                            MetaStore.Mode.EPHEMERAL,
+                            editor.loop("main")));
+        }
+
+        Promise<Void> confirmed = new Heartbeats(editor.metaStore(), cluster.layout()).awaitRecent(editor.loop("main"));
+        world.runFor(Duration.ofSeconds(5));
+
+        assertThat(confirmed).isCompleted();
     }
 
     /** Writes a segment, and rolls the metadata back to the time before it. */
