@@ -41,6 +41,9 @@ final class ZooKeeperWatches implements Watcher {
 
     // The paths that may have one-time watches on the server.
     private final Set<String> armed = new HashSet<>();
+    // The paths whose watches could not be removed, and which ZooKeeper's client therefore sets again when it
+    // reconnects.
+    private final Set<String> unremoved = new HashSet<>();
 
     private final List<TreeWatch> trees = new CopyOnWriteArrayList<>();
     private long lastEpoch;
@@ -64,6 +67,9 @@ final class ZooKeeperWatches implements Watcher {
 
     /** Sets all watches again. Must be called after each reconnection. */
     synchronized void armAll() {
+        List<String> repeated = List.copyOf(unremoved);
+        unremoved.clear();
+        repeated.forEach(this::unwatch);
         trees.forEach(TreeWatch::arm);
         byPath.keySet().stream().filter(path -> !isCovered(path)).forEach(this::arm);
     }
@@ -184,12 +190,16 @@ final class ZooKeeperWatches implements Watcher {
 
     private void unwatch(String path) {
         // Removing a single watcher would leave the watch on the server, so all watchers of the path are removed.
-        // A failure can be ignored: a lost connection removes the watches too.
-        Request unwatch = Request.of(
-                path,
-                curator ->
-                        curator.watchers().removeAll().ofType(WatcherType.Any).locally());
-        session.send(ANY_SESSION, Code.NOWATCHER, unwatch);
+        // They are not removed locally after a failure. If that happens at a connection loss, ZooKeeper's client omits
+        // the event Disconnected, and the session would seem uninterrupted.
+        Request unwatch =
+                Request.of(path, curator -> curator.watchers().removeAll().ofType(WatcherType.Any));
+        session.send(ANY_SESSION, Code.NOWATCHER, unwatch).exceptionally(failure -> {
+            synchronized (this) {
+                unremoved.add(path);
+            }
+            return null;
+        });
     }
 
     /** One listener of one path. */

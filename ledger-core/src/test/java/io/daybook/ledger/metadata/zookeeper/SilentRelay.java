@@ -6,11 +6,14 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A TCP relay between clients and a server that can drop all traffic, or only the responses, without disconnecting. */
 final class SilentRelay implements AutoCloseable {
     private final ServerSocket listening;
     private final HostPort server;
+    private final List<Socket> clients = new CopyOnWriteArrayList<>();
     private volatile boolean silent;
     private volatile boolean droppingResponses;
 
@@ -45,9 +48,17 @@ final class SilentRelay implements AutoCloseable {
         droppingResponses = drop;
     }
 
+    /** Closes the current connections. */
+    void disconnect() throws IOException {
+        for (Socket client : clients) {
+            client.close();
+        }
+    }
+
     private void accept() throws IOException {
         while (true) {
             Socket client = listening.accept();
+            clients.add(client);
             Socket serverSocket = new Socket(server.host(), server.port());
             start(() -> copy(client, serverSocket, false));
             start(() -> copy(serverSocket, client, true));

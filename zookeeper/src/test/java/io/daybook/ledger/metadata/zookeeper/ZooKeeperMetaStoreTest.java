@@ -42,6 +42,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -372,6 +373,29 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
             // Waiting for the server would take as long as the connection timeout of 40 s.
             await(CompletableFuture.runAsync(client::close));
+        }
+    }
+
+    @Test
+    void reportsAConnectionThatIsLostWhileAWatchIsRemoved() throws Exception {
+        try (SilentRelay relay = SilentRelay.to(server.address());
+                ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(
+                        new MetadataUri(List.of(relay.address()), null, "/ledgers"), Duration.ofSeconds(60), loop))) {
+            CompletableFuture<MetaStore.Session> next = new CompletableFuture<>();
+            CompletableFuture<Void> armed = new CompletableFuture<>();
+            MetaStore.Watch watch = client.watch("/", () -> armed.complete(null), loop);
+            await(armed);
+            client.watchSession(next::complete, loop);
+
+            relay.dropResponses(true);
+            watch.close();
+            // The server handles requests in order, so it has received the removal once this node exists.
+            client.create("/after-removal", new byte[0], MetaStore.Mode.EPHEMERAL, loop);
+            Awaitility.await().until(() -> await(store.get("/after-removal", loop)) != null);
+            relay.disconnect();
+            relay.dropResponses(false);
+
+            assertThat(await(next)).isEqualTo(MetaStore.Session.SUSPENDED);
         }
     }
 
