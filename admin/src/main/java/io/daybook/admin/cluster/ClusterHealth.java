@@ -91,7 +91,8 @@ final class ClusterHealth {
                             .formatted(reports.stream()
                                     .mapToLong(report -> report.value().count())
                                     .sum());
-            String advice = "Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
+            String advice =
+                    "Finish 'daybook cluster restore'; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
             findings.add(Finding.of(CRITICAL, "metadata-restored", sentence)
                     .withAdvice(advice, "daybook cluster restore-report"));
         }

@@ -96,7 +96,7 @@ public final class Reconciliation {
 
     /**
      * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has done so before.
-     * Another instance can then {@link #run}. Fails if the restore of a backup is unfinished.
+     * Another instance can then {@link #run}. Fails if no rollback is pending and the restore of a backup is unfinished.
      *
      * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */

@@ -142,11 +142,20 @@ final class RestoreDetector {
         return files.write(new Saved(Objects.requireNonNull(lastHeartbeat), identity.incarnation(), collectionStopped));
     }
 
-    /** Only a copy of ZooKeeper's files has an older heartbeat. A backup has none, and its streams are held already. */
+    /**
+     * Only a copy of ZooKeeper's files has an older heartbeat. A missing one means that the copy is older than this bookie, unless the bookie has missed a
+     * restore: in that case garbage collection is still stopped, or other bookies are running.
+     */
     private Promise<Void> reportIfRolledBack(@Nullable Versioned<Heartbeat> stored) {
-        return stored != null
-                        && lastHeartbeat != null
-                        && stored.value().lineage() == lastHeartbeat.lineage()
+        if (lastHeartbeat == null) {
+            return loop.completed(null);
+        }
+        if (stored == null) {
+            return heartbeats
+                    .anyRecent(loop)
+                    .thenCompose(running -> running ? loop.completed(null) : reports.reportFirstRollback(loop));
+        }
+        return stored.value().lineage() == lastHeartbeat.lineage()
                         && stored.value().sequence() < lastHeartbeat.sequence()
                 ? reports.reportRollback(identity.bookie(), stored.version(), loop)
                 : loop.completed(null);

@@ -108,7 +108,7 @@ public final class BackupCalls {
 
     /**
      * Reconciles the streams with the running bookies, and prints the rows that concern streams. If a rollback is pending, first holds the streams
-     * and waits for the reports of the bookies.
+     * and waits for the reports of the bookies. Only {@code cluster restore} releases them despite a loss.
      */
     public static void repair(Connection connection, WriterConfig settings, boolean acceptDataLoss) {
         RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
@@ -127,7 +127,7 @@ public final class BackupCalls {
                 rolledBack ? DEFAULT_WAIT : Duration.ZERO,
                 rolledBack,
                 false,
-                acceptDataLoss);
+                acceptDataLoss && !rolledBack);
         try (RepairAccess access = connection.retryingRepairs()) {
             reconcile(connection, reconciliation(connection, access, List.of(), settings), options).outcomes().stream()
                     .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())

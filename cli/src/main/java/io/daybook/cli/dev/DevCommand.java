@@ -23,6 +23,7 @@ import io.daybook.cli.support.Ports;
 import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.cli.tls.DevCertificates;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.server.AdminSettings;
@@ -210,10 +211,12 @@ public final class DevCommand implements Callable<Integer> {
     /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
     private static ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
         try (Connection connection = Connection.open(uri, client)) {
-            if (BackupCalls.rollback(connection) != Rollback.NONE) {
+            RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                    .join();
+            if (BackupCalls.rollback(connection) != Rollback.NONE || (restore != null && !restore.reconciled())) {
                 BackupCalls.repair(connection, streams, false);
                 System.err.println(
-                        "the metadata was older than the bookies; check 'daybook cluster restore-report', and then run 'daybook cluster resume-gc'");
+                        "the metadata was older than the bookies; 'daybook cluster restore-report' shows the next step");
             }
         }
         return Connection.startProxy(uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy);

@@ -33,6 +33,7 @@ public final class Heartbeats {
     /** The limit for {@link #awaitRecent}. A bookie that cannot reach the store usually loses its registration earlier. */
     private static final Duration RECENT_WAIT_MAX = Duration.ofSeconds(30);
 
+    private static final Duration REGISTRATION_DELAY_MAX = Duration.ofSeconds(2);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final int AWAITED_BOOKIES_MAX = 16;
     private static final String READ_ONLY = "readonly";
@@ -99,7 +100,7 @@ public final class Heartbeats {
      */
     Promise<Void> awaitNext(Loop loop) {
         Deadline deadline = Deadline.after(loop.clock(), WAIT_MAX);
-        return registered(loop)
+        return registered(registry, loop)
                 .thenApply(
                         names -> names.stream().map(name -> parent + "/" + name).toList())
                 .thenCompose(paths -> Async.forEach(
@@ -121,33 +122,70 @@ public final class Heartbeats {
     }
 
     /**
-     * Waits until a majority of the writable bookies that have a heartbeat have written a recent one, but at most for {@link #RECENT_WAIT_MAX}.
+     * Waits until a majority of the running bookies that have a heartbeat have written a recent one, but at most for {@link #RECENT_WAIT_MAX}.
      * A bookie records a {@link Rollback} before its next heartbeat. One bookie is not enough, because it may have lost its disks.
+     *
+     * @return a promise of false if no bookie has checked this metadata yet, although some may do so later
      */
-    public Promise<Void> awaitRecent(Loop loop) {
-        Promise<Void> confirmed = loop.promise();
-        loop.execute(() -> pollRecent(new TreeMap<>(), Deadline.after(loop.clock(), RECENT_WAIT_MAX), confirmed, loop));
-        return confirmed;
+    public Promise<Boolean> awaitRecent(Loop loop) {
+        Promise<Boolean> checked = loop.promise();
+        loop.execute(() -> pollRecent(new TreeMap<>(), Deadline.after(loop.clock(), RECENT_WAIT_MAX), checked, loop));
+        return checked;
     }
 
-    private void pollRecent(Map<String, Integer> firstVersions, Deadline deadline, Promise<Void> confirmed, Loop loop) {
-        registered(loop)
-                .thenCompose(
-                        names -> Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(name, firstVersions, loop)))
+    private void pollRecent(
+            Map<String, Integer> firstVersions, Deadline deadline, Promise<Boolean> checked, Loop loop) {
+        ages(registry, firstVersions, loop)
+                .thenCompose(writable -> writable.isEmpty()
+                        ? ages(registry + "/" + READ_ONLY, firstVersions, loop)
+                        : loop.completed(writable))
                 .onComplete(
                         ages -> {
+                            int recent = Collections.frequency(ages, Age.RECENT);
                             int outdated = Collections.frequency(ages, Age.OUTDATED);
-                            if (outdated == 0
-                                    || Collections.frequency(ages, Age.RECENT) > outdated
-                                    || deadline.expired(loop.clock())) {
-                                confirmed.complete(null);
+                            if (ages.isEmpty()) {
+                                store.children(parent, loop)
+                                        .onComplete(
+                                                all -> checked.complete(all == null || all.isEmpty()),
+                                                checked::completeExceptionally);
+                            } else if (outdated == 0 || recent > outdated || deadline.expired(loop.clock())) {
+                                checked.complete(outdated == 0 || recent > 0);
                             } else {
                                 loop.schedule(
                                         POLL_INTERVAL.toNanos(),
-                                        () -> pollRecent(firstVersions, deadline, confirmed, loop));
+                                        () -> pollRecent(firstVersions, deadline, checked, loop));
                             }
                         },
-                        confirmed::completeExceptionally);
+                        checked::completeExceptionally);
+    }
+
+    private Promise<List<Age>> ages(String directory, Map<String, Integer> firstVersions, Loop loop) {
+        return registered(directory, loop)
+                .thenCompose(names ->
+                        Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(directory, name, firstVersions, loop)));
+    }
+
+    /** Finds out whether any bookie has written a heartbeat recently. */
+    public Promise<Boolean> anyRecent(Loop loop) {
+        return paths(loop)
+                .thenCompose(all -> Async.map(
+                        loop,
+                        all,
+                        AWAITED_BOOKIES_MAX,
+                        path -> store.get(path, loop).thenApply(node -> node != null && isRecent(node, loop))))
+                .thenApply(recent -> recent.contains(true));
+    }
+
+    /** Lists the paths of all heartbeats; the result may be stale. */
+    Promise<List<String>> paths(Loop loop) {
+        return store.children(parent, loop)
+                .thenApply(names -> names == null
+                        ? List.of()
+                        : names.stream().map(name -> parent + "/" + name).toList());
+    }
+
+    private static boolean isRecent(MetaStore.Node heartbeat, Loop loop) {
+        return Math.abs(loop.clock().millis() - heartbeat.modifiedMillis()) <= RECENT.toMillis();
     }
 
     private enum Age {
@@ -156,29 +194,30 @@ public final class Heartbeats {
         NO_HEARTBEAT
     }
 
-    private Promise<Age> age(String bookie, Map<String, Integer> firstVersions, Loop loop) {
+    private Promise<Age> age(String directory, String bookie, Map<String, Integer> firstVersions, Loop loop) {
         return store.get(parent + "/" + bookie, loop).thenCompose(node -> {
             if (node == null) {
                 return loop.completed(Age.NO_HEARTBEAT);
             }
             // The version shows a new heartbeat even if this clock differs from that of the store.
             if (firstVersions.computeIfAbsent(bookie, first -> node.version()) != node.version()
-                    || Math.abs(loop.clock().millis() - node.modifiedMillis()) <= RECENT.toMillis()) {
+                    || isRecent(node, loop)) {
                 return loop.completed(Age.RECENT);
             }
             // A bookie writes a heartbeat before it registers, so a much later registration is that of a BookKeeper
             // bookie with the same id.
-            return store.get(registry + "/" + bookie, loop)
+            return store.get(directory + "/" + bookie, loop)
                     .thenApply(registration -> registration == null
-                                    || registration.createdMillis() - node.modifiedMillis() > RECENT.toMillis()
+                                    || registration.createdMillis() - node.modifiedMillis()
+                                            > REGISTRATION_DELAY_MAX.toMillis()
                             ? Age.NO_HEARTBEAT
                             : Age.OUTDATED);
         });
     }
 
-    /** Lists the ids of some writable bookies. */
-    private Promise<List<String>> registered(Loop loop) {
-        return store.children(registry, loop)
+    /** Lists the ids of some bookies that are registered in {@code directory}. */
+    private Promise<List<String>> registered(String directory, Loop loop) {
+        return store.children(directory, loop)
                 .thenApply(names -> (names == null ? List.<String>of() : names)
                         .stream()
                                 .filter(name -> !name.equals(READ_ONLY))

@@ -59,7 +59,7 @@ public final class RestoreReports {
     }
 
     /**
-     * Records a rollback, unless the outdated heartbeat that reveals it has been removed. The restore removes the heartbeats, so that no
+     * Records a rollback, unless the heartbeat that the bookie has found was removed meanwhile. The restore removes the heartbeats, so that no
      * bookie reports the same rollback after the streams were released.
      */
     public Promise<Void> reportRollback(BookieId bookie, int heartbeatVersion, Loop loop) {
@@ -80,6 +80,12 @@ public final class RestoreReports {
                             MetaException.Kind.NO_NODE,
                             () -> loop.completed(null));
                 });
+    }
+
+    /** Records a rollback unless garbage collection is stopped, which means that a restore has been noticed or is in progress. */
+    public Promise<Void> reportFirstRollback(Loop loop) {
+        return writes.createWithParents(parent, Rollback.DETECTED.encode(), loop)
+                .thenRun(() -> {});
     }
 
     /** Records the progress of a restore in place, and stops garbage collection. */
@@ -157,7 +163,22 @@ public final class RestoreReports {
             if (state != null && state.isInPlace()) {
                 deletions.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
             }
-            return writes.multi(deletions, parent, node -> node == null, loop);
+            Heartbeats heartbeats = new Heartbeats(store, layout);
+            // A bookie that returns later must not report a rollback that has ended.
+            return rollback(loop)
+                    .thenCompose(rollback ->
+                            rollback == Rollback.NONE ? loop.completed(List.<String>of()) : heartbeats.paths(loop))
+                    .thenCompose(paths -> {
+                        List<String> checked = reviewed.stream()
+                                .map(Versioned::value)
+                                .filter(RestoreReport::complete)
+                                .map(report -> heartbeats.path(report.bookie()))
+                                .toList();
+                        paths.stream()
+                                .filter(path -> !checked.contains(path))
+                                .forEach(path -> deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
+                        return writes.multi(deletions, parent, node -> node == null, loop);
+                    });
         });
     }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public enum Rollback {
     /** No rollback is pending. */
     NONE,
-    /** A bookie has found an older heartbeat of its own. */
+    /** A bookie has found that the metadata lacks its latest heartbeat or ledger. */
     DETECTED,
     /** The restore has begun to hold the streams. */
     HOLDING,

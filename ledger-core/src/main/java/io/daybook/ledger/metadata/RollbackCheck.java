@@ -24,7 +24,7 @@ final class RollbackCheck {
     private @Nullable Confirmation last;
 
     /** One wait for the bookies, which all requests on a connection share. */
-    private record Confirmation(long session, long connectionChanges, Promise<Void> done) {}
+    private record Confirmation(long session, long connectionChanges, Promise<Boolean> done) {}
 
     /** @param outdated called when the result of an earlier check may no longer hold */
     RollbackCheck(MetaStore store, ClusterLayout cluster, Runnable outdated, Loop loop) {
@@ -48,7 +48,20 @@ final class RollbackCheck {
                 .thenApply(rollback -> rollback != Rollback.NONE);
     }
 
-    private Promise<Void> confirmation(MetaStore store, long session) {
+    /** Completes on {@code caller} with whether any bookie has checked the metadata since the connection was established. */
+    Promise<Boolean> isChecked(MetaStore store, long session, Loop caller) {
+        return caller.adopt(Async.on(
+                loop,
+                () -> confirmation(store, session).thenCompose(checked -> {
+                    if (checked) {
+                        return loop.completed(true);
+                    }
+                    last = null;
+                    return confirmation(store, session).thenApply(again -> again);
+                })));
+    }
+
+    private Promise<Boolean> confirmation(MetaStore store, long session) {
         long changes = connectionChanges.get();
         if (last == null
                 || last.session() != session

@@ -122,6 +122,17 @@ public final class SameClusterStore implements MetaStore {
         return lastFailure != null;
     }
 
+    /**
+     * Finds out whether a bookie has had the chance to detect a {@link Rollback}. Requests succeed while all bookies are down, but nothing should be
+     * deleted on such metadata. Always completes with true unless this store is from {@link #openForStreams}.
+     */
+    public Promise<Boolean> isCheckedByBookies(Loop loop) {
+        RollbackCheck check = rollbackCheck;
+        return check == null
+                ? loop.completed(true)
+                : loop.adopt(send(verified -> check.isChecked(verified, store.sessionId(), loop), loop));
+    }
+
     /** Returns whether the last check has found the instance id of a different cluster. */
     public boolean replaced() {
         return lastFailure == Kind.REFUSED;

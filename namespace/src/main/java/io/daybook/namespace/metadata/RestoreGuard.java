@@ -20,10 +20,13 @@ public final class RestoreGuard {
         this.store = store;
     }
 
-    /** Checks linearizably whether garbage collection is stopped. It never is for a store without a cluster. */
+    /** Checks linearizably whether garbage collection is stopped, or may be stopped as soon as a bookie starts. It never is for a store without a cluster. */
     public Promise<Boolean> isRestoring(Loop loop) {
         return store instanceof SameClusterStore bound
-                ? new RestoreReports(bound, bound.cluster()).collectionStopped(loop)
+                ? bound.isCheckedByBookies(loop)
+                        .thenCompose(checked -> checked
+                                ? new RestoreReports(bound, bound.cluster()).collectionStopped(loop)
+                                : loop.completed(true))
                 : loop.completed(false);
     }
 

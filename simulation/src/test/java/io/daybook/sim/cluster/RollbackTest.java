@@ -17,7 +17,9 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
@@ -166,10 +168,45 @@ class RollbackTest {
                             editor.loop("main")));
         }
 
-        Promise<Void> confirmed = new Heartbeats(editor.metaStore(), cluster.layout()).awaitRecent(editor.loop("main"));
+        Promise<Boolean> confirmed =
+                new Heartbeats(editor.metaStore(), cluster.layout()).awaitRecent(editor.loop("main"));
         world.runFor(Duration.ofSeconds(5));
 
         assertThat(confirmed).isCompleted();
+    }
+
+    @Test
+    void appliesNoOutdatedRetentionBeforeABookieRuns() {
+        LogStream limited = world.await(namespace.open("s"));
+        world.await(limited.configure(config -> config.withRetention(Retention.of(Duration.ofMinutes(5)))));
+        SimMetadata.Backup files = world.metadata().backup();
+        world.await(limited.configure(config -> config.withRetention(Retention.of(Duration.ofDays(1)))));
+        write(namespace, 5, 10);
+        rollBack(files, () -> cluster.bookies().forEach(bookie -> bookie.node().kill()));
+
+        world.runFor(Duration.ofMinutes(20));
+        cluster.bookies().forEach(bookie -> bookie.node().restart());
+        world.runFor(SETTLE);
+        restore();
+
+        checkRecords(10);
+    }
+
+    @Test
+    void isDetectedByABookieThatIsNewerThanTheFiles() {
+        ClusterBookie newer = cluster.bookies().get(0);
+        SimMetadata.Backup files = world.metadata().backup();
+        rollBack(files, () -> cluster.bookies().forEach(bookie -> bookie.node().kill()));
+        world.await(editor.metaStore()
+                .delete(
+                        cluster.layout().ownRoot() + "/heartbeats/" + newer.id(),
+                        MetaStore.ANY_VERSION,
+                        editor.loop("main")));
+
+        newer.node().restart();
+        world.runFor(SETTLE);
+
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
     }
 
     /** Writes a segment, and rolls the metadata back to the time before it. */

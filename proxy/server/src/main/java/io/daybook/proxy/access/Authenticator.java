@@ -108,7 +108,8 @@ public final class Authenticator implements AutoCloseable {
     void suspendRules() {
         if (!metadataMissing) {
             metadataMissing = true;
-            LOG.warn("the namespace's metadata is missing from ZooKeeper; rejecting requests until it is restored");
+            LOG.warn(
+                    "the namespace's metadata is missing from ZooKeeper or outdated; rejecting requests until it is restored");
         }
         recheck();
     }
@@ -119,7 +120,7 @@ public final class Authenticator implements AutoCloseable {
         return metadataMissing && !caller.trusted()
                 ? new StreamException.Unavailable(
                         outcome,
-                        "the namespace's metadata, including its access rules, is missing from ZooKeeper; retry after an administrator has restored it with 'daybook cluster restore'",
+                        "the namespace's metadata, including its access rules, is missing from ZooKeeper or outdated; retry after an administrator has restored it with 'daybook cluster restore'",
                         null)
                 : null;
     }
