@@ -58,7 +58,7 @@ final class InPlaceRestore {
                                 .thenCompose(state -> mustHoldWithoutRollback(state, forced)));
     }
 
-    /** Bookies of earlier releases record no rollback, and neither do those whose heartbeat is not in the files. */
+    /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */
     private Promise<Boolean> mustHoldWithoutRollback(@Nullable RestoreState state, boolean forced) {
         if (state != null && state.isInPlace()) {
             return loop.completed(false);

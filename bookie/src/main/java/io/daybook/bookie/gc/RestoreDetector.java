@@ -12,6 +12,7 @@ import io.daybook.ledger.metadata.LedgerIdGenerator;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -142,23 +143,30 @@ final class RestoreDetector {
         return files.write(new Saved(Objects.requireNonNull(lastHeartbeat), identity.incarnation(), collectionStopped));
     }
 
-    /**
-     * Only a copy of ZooKeeper's files has an older heartbeat. A missing one means that the copy is older than this bookie, unless the bookie has missed a
-     * restore: in that case garbage collection is still stopped, or other bookies are running.
-     */
+    /** Only a copy of ZooKeeper's files has an older heartbeat. A backup has none, and its streams are held already. */
     private Promise<Void> reportIfRolledBack(@Nullable Versioned<Heartbeat> stored) {
         if (lastHeartbeat == null) {
             return loop.completed(null);
         }
         if (stored == null) {
-            return heartbeats
-                    .anyRecent(loop)
-                    .thenCompose(running -> running ? loop.completed(null) : reports.reportFirstRollback(loop));
+            return reportIfNewerThanMetadata();
         }
         return stored.value().lineage() == lastHeartbeat.lineage()
                         && stored.value().sequence() < lastHeartbeat.sequence()
                 ? reports.reportRollback(identity.bookie(), stored.version(), loop)
                 : loop.completed(null);
+    }
+
+    /**
+     * Reports files that are older than this bookie. They lack its identity, or have only just got it back, and no other bookie has run since the copy. A bookie
+     * that has merely missed a restore also has no heartbeat, but others have written theirs since its identity was created.
+     */
+    private Promise<Void> reportIfNewerThanMetadata() {
+        return context.store()
+                .getLinearizable(BookieIdentity.path(context.cluster(), identity.bookie()), loop)
+                .thenCompose(
+                        node -> heartbeats.anySince(node == null ? loop.clock().millis() : node.createdMillis(), loop))
+                .thenCompose(othersRan -> othersRan ? loop.completed(null) : reports.reportFirstRollback(loop));
     }
 
     private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {

@@ -42,7 +42,10 @@ final class RestoreReportCommand extends ConnectedCommand {
                     "where a ledger's ensemble lacks entries, assign the ledger to the bookies that hold unassigned copies of them; also give streams the rewritten segments that they lack, and create the streams that the metadata lacks; includes 'cluster restore --in-place' if that is due")
     private boolean repair;
 
-    @Option(names = "--accept-data-loss", description = "with --repair, continue without the bookies that are missing")
+    @Option(
+            names = "--accept-data-loss",
+            description =
+                    "with --repair, continue without the bookies that are missing; only 'cluster restore' releases held streams despite a loss")
     private boolean acceptDataLoss;
 
     record ReportRow(String bookie, String reason, long count, String ledgers) {}

@@ -211,12 +211,15 @@ public final class DevCommand implements Callable<Integer> {
     /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
     private static ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
         try (Connection connection = Connection.open(uri, client)) {
-            RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
-                    .join();
-            if (BackupCalls.rollback(connection) != Rollback.NONE || (restore != null && !restore.reconciled())) {
+            if (BackupCalls.rollback(connection) != Rollback.NONE) {
                 BackupCalls.repair(connection, streams, false);
                 System.err.println(
                         "the metadata was older than the bookies; 'daybook cluster restore-report' shows the next step");
+            }
+            RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                    .join();
+            if (restore != null && !restore.reconciled()) {
+                System.err.println("some streams reject writers until you run " + BackupCalls.restoreCommand(restore));
             }
         }
         return Connection.startProxy(uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy);

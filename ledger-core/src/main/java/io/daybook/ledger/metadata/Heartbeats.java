@@ -165,14 +165,16 @@ public final class Heartbeats {
                         Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(directory, name, firstVersions, loop)));
     }
 
-    /** Finds out whether any bookie has written a heartbeat recently. */
-    public Promise<Boolean> anyRecent(Loop loop) {
+    /** Finds out whether any bookie was still writing heartbeats at a time on the store's clock, or later. */
+    public Promise<Boolean> anySince(long millis, Loop loop) {
         return paths(loop)
                 .thenCompose(all -> Async.map(
                         loop,
                         all,
                         AWAITED_BOOKIES_MAX,
-                        path -> store.get(path, loop).thenApply(node -> node != null && isRecent(node, loop))))
+                        path -> store.get(path, loop)
+                                .thenApply(
+                                        node -> node != null && node.modifiedMillis() >= millis - RECENT.toMillis())))
                 .thenApply(recent -> recent.contains(true));
     }
 
@@ -182,10 +184,6 @@ public final class Heartbeats {
                 .thenApply(names -> names == null
                         ? List.of()
                         : names.stream().map(name -> parent + "/" + name).toList());
-    }
-
-    private static boolean isRecent(MetaStore.Node heartbeat, Loop loop) {
-        return Math.abs(loop.clock().millis() - heartbeat.modifiedMillis()) <= RECENT.toMillis();
     }
 
     private enum Age {
@@ -201,14 +199,14 @@ public final class Heartbeats {
             }
             // The version shows a new heartbeat even if this clock differs from that of the store.
             if (firstVersions.computeIfAbsent(bookie, first -> node.version()) != node.version()
-                    || isRecent(node, loop)) {
+                    || Math.abs(loop.clock().millis() - node.modifiedMillis()) <= RECENT.toMillis()) {
                 return loop.completed(Age.RECENT);
             }
             // A bookie writes a heartbeat before it registers, so a much later registration is that of a BookKeeper
             // bookie with the same id.
             return store.get(directory + "/" + bookie, loop)
-                    .thenApply(registration -> registration == null
-                                    || registration.createdMillis() - node.modifiedMillis()
+                    .thenApply(registration -> registration != null
+                                    && registration.createdMillis() - node.modifiedMillis()
                                             > REGISTRATION_DELAY_MAX.toMillis()
                             ? Age.NO_HEARTBEAT
                             : Age.OUTDATED);

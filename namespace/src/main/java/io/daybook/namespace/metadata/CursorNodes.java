@@ -130,6 +130,6 @@ public final class CursorNodes {
 
     /** Checks whether a metadata restore is in progress, which may have lost cursors. */
     public Promise<Boolean> isRestoring(Loop loop) {
-        return new RestoreGuard(store).isRestoring(loop);
+        return new RestoreGuard(store).isCollectionStopped(loop);
     }
 }

@@ -24,9 +24,14 @@ public final class RestoreGuard {
     public Promise<Boolean> isRestoring(Loop loop) {
         return store instanceof SameClusterStore bound
                 ? bound.isCheckedByBookies(loop)
-                        .thenCompose(checked -> checked
-                                ? new RestoreReports(bound, bound.cluster()).collectionStopped(loop)
-                                : loop.completed(true))
+                        .thenCompose(checked -> checked ? isCollectionStopped(loop) : loop.completed(true))
+                : loop.completed(false);
+    }
+
+    /** Checks linearizably whether a restore has been detected or begun, and garbage collection has not been resumed since. */
+    public Promise<Boolean> isCollectionStopped(Loop loop) {
+        return store instanceof SameClusterStore bound
+                ? new RestoreReports(bound, bound.cluster()).collectionStopped(loop)
                 : loop.completed(false);
     }
 

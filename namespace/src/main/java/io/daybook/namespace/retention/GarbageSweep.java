@@ -96,7 +96,7 @@ public final class GarbageSweep {
                 .thenCompose(restoring -> restoring && delete
                         ? loop.<List<String>>failed(
                                 new StreamException.Invalid(
-                                        "no ledger is deleted while all bookies are down, or during a metadata restore, which ends with 'daybook cluster resume-gc'"))
+                                        "no ledger is deleted during a metadata restore; finish it with 'daybook cluster resume-gc'"))
                         : children(layout.streams()))
                 .thenCompose(buckets -> Async.forEach(
                         loop,

@@ -10,6 +10,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.Heartbeats;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.sim.SimMetadata;
@@ -197,16 +198,35 @@ class RollbackTest {
         ClusterBookie newer = cluster.bookies().get(0);
         SimMetadata.Backup files = world.metadata().backup();
         rollBack(files, () -> cluster.bookies().forEach(bookie -> bookie.node().kill()));
-        world.await(editor.metaStore()
-                .delete(
-                        cluster.layout().ownRoot() + "/heartbeats/" + newer.id(),
-                        MetaStore.ANY_VERSION,
-                        editor.loop("main")));
+        for (String path : List.of(
+                cluster.layout().ownRoot() + "/heartbeats/" + newer.id(),
+                BookieIdentity.path(cluster.layout(), newer.id()),
+                cluster.layout().root() + "/cookies/" + newer.id())) {
+            world.await(editor.metaStore().delete(path, MetaStore.ANY_VERSION, editor.loop("main")));
+        }
 
         newer.node().restart();
         world.runFor(SETTLE);
 
         assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @Test
+    void staysAvailableWhenABookieThatMissedTheRestoreStartsFirst() {
+        ClusterBookie late = cluster.bookies().get(0);
+        late.node().kill();
+        loseSegment(5, 10);
+        restore();
+        tool.resumeCollection();
+        cluster.bookies().forEach(bookie -> bookie.node().kill());
+        world.runFor(Duration.ofMinutes(2));
+
+        late.node().restart();
+        world.runFor(SETTLE);
+
+        assertThat(world.await(reports().collectionStopped(editor.loop("main"))))
+                .isTrue();
+        assertThat(rollback()).isEqualTo(Rollback.NONE);
     }
 
     /** Writes a segment, and rolls the metadata back to the time before it. */
