@@ -12,7 +12,6 @@ import io.daybook.ledger.metadata.LedgerIdGenerator;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
-import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +32,9 @@ final class RestoreDetector {
 
     /** An id that is further ahead of the generator may have been chosen by an application, so it proves no rollback. */
     private static final long IDS_PER_HEARTBEAT_MAX = 10_000;
+
+    /** The same limit for files of any age. Each restore since then has skipped 2^32 ids. */
+    private static final long IDS_PER_ROLLBACK_MAX = 1L << 36;
 
     private final Identity identity;
     private final Identity.Context context;
@@ -149,7 +151,7 @@ final class RestoreDetector {
             return loop.completed(null);
         }
         if (stored == null) {
-            return reportIfNewerThanMetadata();
+            return reportIfGeneratorIsBehind();
         }
         return stored.value().lineage() == lastHeartbeat.lineage()
                         && stored.value().sequence() < lastHeartbeat.sequence()
@@ -158,15 +160,19 @@ final class RestoreDetector {
     }
 
     /**
-     * Reports files that are older than this bookie. They lack its identity, or have only just got it back, and no other bookie has run since the copy. A bookie
-     * that has merely missed a restore also has no heartbeat, but others have written theirs since its identity was created.
+     * Handles a missing heartbeat. Either the bookie has missed a restore, which has advanced the id generator, or the files are older than the heartbeat's node.
      */
-    private Promise<Void> reportIfNewerThanMetadata() {
-        return context.store()
-                .getLinearizable(BookieIdentity.path(context.cluster(), identity.bookie()), loop)
-                .thenCompose(
-                        node -> heartbeats.anySince(node == null ? loop.clock().millis() : node.createdMillis(), loop))
-                .thenCompose(othersRan -> othersRan ? loop.completed(null) : reports.reportFirstRollback(loop));
+    private Promise<Void> reportIfGeneratorIsBehind() {
+        long highest = guard.highestLedger();
+        return reports.collectionStopped(loop)
+                .thenCompose(stopped -> stopped
+                        ? loop.completed(null)
+                        : generator()
+                                .next(loop)
+                                .thenCompose(next ->
+                                        next.value() <= highest && highest - next.value() <= IDS_PER_ROLLBACK_MAX
+                                                ? reports.reportFirstRollback(loop)
+                                                : loop.completed(null)));
     }
 
     private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {

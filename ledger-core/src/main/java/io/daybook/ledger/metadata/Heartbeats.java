@@ -165,19 +165,6 @@ public final class Heartbeats {
                         Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(directory, name, firstVersions, loop)));
     }
 
-    /** Finds out whether any bookie was still writing heartbeats at a time on the store's clock, or later. */
-    public Promise<Boolean> anySince(long millis, Loop loop) {
-        return paths(loop)
-                .thenCompose(all -> Async.map(
-                        loop,
-                        all,
-                        AWAITED_BOOKIES_MAX,
-                        path -> store.get(path, loop)
-                                .thenApply(
-                                        node -> node != null && node.modifiedMillis() >= millis - RECENT.toMillis())))
-                .thenApply(recent -> recent.contains(true));
-    }
-
     /** Lists the paths of all heartbeats; the result may be stale. */
     Promise<List<String>> paths(Loop loop) {
         return store.children(parent, loop)

@@ -195,8 +195,14 @@ class RollbackTest {
 
     @Test
     void isDetectedByABookieThatIsNewerThanTheFiles() {
-        ClusterBookie newer = cluster.bookies().get(0);
         SimMetadata.Backup files = world.metadata().backup();
+        write(namespace, 5, 10);
+        long lost = world.await(namespace.describe("s")).segments().get(1).ledger();
+        ClusterBookie newer =
+                cluster.bookie(Objects.requireNonNull(cluster.ledgers().get(lost))
+                        .lastFragment()
+                        .bookies()
+                        .get(0));
         rollBack(files, () -> cluster.bookies().forEach(bookie -> bookie.node().kill()));
         for (String path : List.of(
                 cluster.layout().ownRoot() + "/heartbeats/" + newer.id(),
