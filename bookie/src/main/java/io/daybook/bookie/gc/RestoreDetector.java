@@ -33,9 +33,6 @@ final class RestoreDetector {
     /** An id that is further ahead of the generator may have been chosen by an application, so it proves no rollback. */
     private static final long IDS_PER_HEARTBEAT_MAX = 10_000;
 
-    /** The same limit for files of any age. Each restore since then has skipped 2^32 ids. */
-    private static final long IDS_PER_ROLLBACK_MAX = 1L << 36;
-
     private final Identity identity;
     private final Identity.Context context;
     private final Heartbeats heartbeats;
@@ -169,10 +166,9 @@ final class RestoreDetector {
                         ? loop.completed(null)
                         : generator()
                                 .next(loop)
-                                .thenCompose(next ->
-                                        next.value() <= highest && highest - next.value() <= IDS_PER_ROLLBACK_MAX
-                                                ? reports.reportFirstRollback(loop)
-                                                : loop.completed(null)));
+                                .thenCompose(next -> LedgerIdGenerator.seemsIssuedLater(highest, next)
+                                        ? reports.reportFirstRollback(loop)
+                                        : loop.completed(null)));
     }
 
     private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {

@@ -43,6 +43,8 @@ public final class LedgerIdGenerator {
     private static final int SKIPPED_WITHOUT_LONG_IDS = 100_000;
     private static final int SKIPPED_PER_WRITE = 250;
     private static final int SKIPPED_MAX = 1_000_000;
+    // A restore skips one or two blocks.
+    private static final int BLOCKS_AHEAD_MAX = 16;
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -66,6 +68,19 @@ public final class LedgerIdGenerator {
         this.layout = layout;
         this.heartbeats = new Heartbeats(store, layout);
         this.trustedSession = store.sessionId();
+    }
+
+    /**
+     * Returns whether {@code id} looks as if a generator had issued it at or after {@code next}, and not as if an application had chosen it. The first id of a
+     * block does not count, because {@link #advancePast} returns it without issuing it.
+     */
+    public static boolean seemsIssuedLater(long id, LedgerId next) {
+        long blocks = (id >> 32) - (next.value() >> 32);
+        long low = id & 0xffff_ffffL;
+        if (id < next.value() || (low == 0 && id > 0)) {
+            return false;
+        }
+        return blocks == 0 ? id - next.value() <= SKIPPED_MAX : blocks <= BLOCKS_AHEAD_MAX && low <= SKIPPED_MAX;
     }
 
     /** Generates the next id. */
