@@ -24,6 +24,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the ledger ids and conditional writes of clients that keep running across a restore from a backup. */
@@ -51,6 +52,21 @@ final class RestoredLedgersTest {
             assertThat(id).isGreaterThan(last);
             last = id;
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "4, false",
+        "5, true",
+        "900000, true",
+        "1000000000, false",
+        "4294967296, false",
+        "4294967297, true",
+        "5000000000, false",
+        "1700000000000, false"
+    })
+    void tellsGeneratedIdsFromChosenOnes(long id, boolean generated) {
+        assertThat(LedgerIdGenerator.seemsIssuedLater(id, new LedgerId(5))).isEqualTo(generated);
     }
 
     @Test
