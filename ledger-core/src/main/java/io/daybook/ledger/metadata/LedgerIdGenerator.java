@@ -72,7 +72,7 @@ public final class LedgerIdGenerator {
 
     /**
      * Returns whether {@code id} looks as if a generator had issued it at or after {@code next}, and not as if an application had chosen it. The first id of a
-     * block does not count, because {@link #advancePast} returns it without issuing it.
+     * block does not count, because it may only be the result of {@link #advancePast}.
      */
     public static boolean seemsIssuedLater(long id, LedgerId next) {
         long blocks = (id >> 32) - (next.value() >> 32);
