@@ -117,6 +117,8 @@ public final class RepairBench implements AutoCloseable {
     public LedgerId sealed(Replication replication, int entries) {
         LedgerWriter writer = writer(replication, entries);
         Awaiting.real(writer.close());
+        // The close waits only for an ack quorum.
+        until(() -> new CopyAudit(access).of(writer.ledger()).thenApply(CopyAudit.Copies::isComplete));
         return writer.ledger();
     }
 
