@@ -275,7 +275,8 @@ public interface Namespace extends AutoCloseable {
      * @param name the name of the stream
      * @param options usually {@link WriterOptions#ORDERED}
      * @return a future with the writer. It fails with {@code NotFound}, {@code SealedStream}, or {@code Owned} if
-     *     another process keeps the stream.
+     *     another process keeps the stream. It fails with {@code OwnershipLost} if another writer takes the stream over
+     *     before this one is ready.
      */
     CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options);
 

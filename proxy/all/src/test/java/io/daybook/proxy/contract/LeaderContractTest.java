@@ -13,6 +13,7 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -236,7 +237,17 @@ class LeaderContractTest extends ClientContract {
                 .toList();
         leaders.forEach(opened -> opened.thenAccept(LeaderContractTest::appendUntilFailure));
 
-        assertThat(leaders.stream().map(opened -> await(opened).epoch())).doesNotHaveDuplicates();
+        List<Long> epochs = new ArrayList<>();
+        for (CompletableFuture<StreamWriter> opened : leaders) {
+            try {
+                epochs.add(await(opened).epoch());
+            } catch (StreamException.OwnershipLost overtaken) {
+                // A later takeover can claim the stream while a direct writer still recovers it. A proxy grants them in
+                // turn.
+                assertThat(kind).isEqualTo(ClientKind.DIRECT);
+            }
+        }
+        assertThat(epochs).isNotEmpty().doesNotHaveDuplicates();
         daybook.seal(name, TAKING_OVER);
     }
 
