@@ -51,18 +51,40 @@ final class InPlaceRestore {
     Promise<Boolean> mustHold(boolean forced) {
         return new Heartbeats(store, store.cluster())
                 .awaitRecent(loop)
-                .thenCompose(confirmed -> reports.rollback(loop))
-                .thenCompose(rollback -> rollback != Rollback.NONE
-                        ? loop.completed(true)
-                        : RestoreState.read(store, store.cluster(), loop)
-                                .thenCompose(state -> mustHoldWithoutRollback(state, forced)));
+                .thenCompose(checked -> reports.rollback(loop)
+                        .thenCompose(rollback -> rollback != Rollback.NONE
+                                ? loop.completed(true)
+                                : RestoreState.read(store, store.cluster(), loop)
+                                        .thenCompose(state -> state != null && state.isInPlace()
+                                                ? mustHoldAgain(forced, checked)
+                                                : mustHoldWithoutRollback(state, forced))));
+    }
+
+    /**
+     * The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. A bookie that
+     * has stayed registered since the last run shows that this is only a repetition.
+     */
+    private Promise<Boolean> mustHoldAgain(boolean forced, boolean checkedByBookies) {
+        if (!forced || !checkedByBookies) {
+            return loop.completed(forced);
+        }
+        String registry = store.cluster().root() + "/available";
+        return store.get(RestoreState.path(store.cluster()), loop)
+                .thenCompose(state -> store.children(registry, loop)
+                        .thenCompose(names -> Async.map(
+                                loop,
+                                Objects.requireNonNullElse(names, List.<String>of()),
+                                PARALLELISM,
+                                name -> store.get(registry + "/" + name, loop)
+                                        .thenApply(node -> state != null
+                                                && node != null
+                                                && node.ephemeralOwner() != 0
+                                                && node.createdMillis() <= state.modifiedMillis()))))
+                .thenApply(stayed -> !stayed.contains(true));
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */
     private Promise<Boolean> mustHoldWithoutRollback(@Nullable RestoreState state, boolean forced) {
-        if (state != null && state.isInPlace()) {
-            return loop.completed(false);
-        }
         if (state != null && !state.reconciled()) {
             throw new StreamException.Invalid(
                     "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");

@@ -101,13 +101,17 @@ public final class Reconciliation {
      * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */
     public Promise<Void> holdInPlace(boolean forced) {
-        InPlaceRestore restore = new InPlaceRestore(store, loop);
-        return Async.on(loop, () -> restore.mustHold(forced))
+        return mustHoldInPlace(forced)
                 .thenCompose(due -> !due
                         ? loop.completed(null)
                         : ledgers.list(loop)
                                 .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
-                                .thenCompose(done -> restore.begin(namespaces)));
+                                .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces)));
+    }
+
+    /** Finds out whether {@link #holdInPlace} would hold the streams, and fails if that call would. */
+    public Promise<Boolean> mustHoldInPlace(boolean forced) {
+        return Async.on(loop, () -> new InPlaceRestore(store, loop).mustHold(forced));
     }
 
     /** Reconciles all streams. The caller then calls {@link #finish}, unless this is a dry run. */

@@ -19,7 +19,6 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.RestoreReports;
-import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
 import java.io.IOException;
@@ -112,12 +111,15 @@ public final class RestoreCommand extends ConnectedCommand {
     }
 
     private int restoreInPlace(Connection connection) {
-        RestoreState state = RestoreState.read(connection.store(), connection.layout(), connection.loop())
-                .join();
-        Rollback rollback = BackupCalls.rollback(connection);
-        boolean repeated = rollback == Rollback.NONE && state != null && state.isInPlace();
-        boolean holds = !repeated && confirm.proceed("hold all streams and fence their current writers");
-        if (!holds && !repeated && rollback != Rollback.HELD) {
+        boolean due;
+        try (RepairAccess access = connection.retryingRepairs()) {
+            due = BackupCalls.reconciliation(
+                            connection, access, List.of(), client.read().streams())
+                    .mustHoldInPlace(acceptDataLoss)
+                    .join();
+        }
+        boolean holds = due && confirm.proceed("hold all streams and fence their current writers");
+        if (due && !holds && BackupCalls.rollback(connection) != Rollback.HELD) {
             return ExitCode.OK;
         }
         if (holds) {

@@ -235,6 +235,24 @@ class RollbackTest {
         assertThat(rollback()).isEqualTo(Rollback.NONE);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsTheLossOfAllDisksInASecondRollback(boolean rejoined) {
+        loseSegment(5, 10);
+        restore();
+        SimMetadata.Backup files = world.metadata().backup();
+        rollBack(files, () -> cluster.bookies().forEach(ClusterBookie::wipe));
+        if (rejoined) {
+            cluster.bookies().forEach(bookie -> bookie.node().restart());
+            world.runFor(SETTLE);
+        }
+
+        tool.holdInPlace(true);
+
+        assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
+                .isOne();
+    }
+
     /** Writes a segment, and rolls the metadata back to the time before it. */
     private void loseSegment(int from, int to) {
         SimMetadata.Backup files = world.metadata().backup();
@@ -253,7 +271,7 @@ class RollbackTest {
     }
 
     private Findings restore() {
-        tool.holdInPlace();
+        tool.holdInPlace(true);
         Findings findings =
                 tool.reconcile(new RestoreOptions(Map.of(), List.of(), List.of(), SETTLE, true, false, true));
         assertThat(findings.count(LedgerOutcome.HELD)).isZero();
