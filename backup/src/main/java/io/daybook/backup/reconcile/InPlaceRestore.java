@@ -51,36 +51,21 @@ final class InPlaceRestore {
     Promise<Boolean> mustHold(boolean forced) {
         return new Heartbeats(store, store.cluster())
                 .awaitRecent(loop)
-                .thenCompose(checked -> reports.rollback(loop)
-                        .thenCompose(rollback -> rollback != Rollback.NONE
-                                ? loop.completed(true)
-                                : RestoreState.read(store, store.cluster(), loop)
-                                        .thenCompose(state -> state != null && state.isInPlace()
-                                                ? mustHoldAgain(forced, checked)
-                                                : mustHoldWithoutRollback(state, forced))));
+                .thenCompose(checked -> reports.rollback(loop))
+                .thenCompose(rollback -> rollback != Rollback.NONE
+                        ? loop.completed(true)
+                        : RestoreState.read(store, store.cluster(), loop)
+                                .thenCompose(state -> state != null && state.isInPlace()
+                                        ? mustHoldAgain(forced)
+                                        : mustHoldWithoutRollback(state, forced)));
     }
 
-    /**
-     * The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. A bookie that
-     * has stayed registered since the last run shows that this is only a repetition.
-     */
-    private Promise<Boolean> mustHoldAgain(boolean forced, boolean checkedByBookies) {
-        if (!forced || !checkedByBookies) {
-            return loop.completed(forced);
-        }
-        String registry = store.cluster().root() + "/available";
-        return store.get(RestoreState.path(store.cluster()), loop)
-                .thenCompose(state -> store.children(registry, loop)
-                        .thenCompose(names -> Async.map(
-                                loop,
-                                Objects.requireNonNullElse(names, List.<String>of()),
-                                PARALLELISM,
-                                name -> store.get(registry + "/" + name, loop)
-                                        .thenApply(node -> state != null
-                                                && node != null
-                                                && node.ephemeralOwner() != 0
-                                                && node.createdMillis() <= state.modifiedMillis()))))
-                .thenApply(stayed -> !stayed.contains(true));
+    /** The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. */
+    private Promise<Boolean> mustHoldAgain(boolean forced) {
+        return store.getLinearizable(RestoreState.path(store.cluster()), loop)
+                .thenCompose(state -> new Heartbeats(store, store.cluster())
+                        .hasWitness(state == null ? 0 : state.modifiedMillis(), loop))
+                .thenCompose(witness -> witness || forced ? loop.completed(!witness) : loop.failed(undetected()));
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */

@@ -7,6 +7,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -43,6 +44,7 @@ public final class Heartbeats {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
+    private final ClusterLayout layout;
     private final String parent;
     private final String registry;
 
@@ -58,6 +60,7 @@ public final class Heartbeats {
     public Heartbeats(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
+        this.layout = layout;
         this.parent = layout.ownRoot() + "/heartbeats";
         this.registry = layout.root() + "/available";
     }
@@ -163,6 +166,44 @@ public final class Heartbeats {
         return registered(directory, loop)
                 .thenCompose(names ->
                         Async.map(loop, names, AWAITED_BOOKIES_MAX, name -> age(directory, name, firstVersions, loop)));
+    }
+
+    /**
+     * Finds out whether a running bookie would have noticed a {@link Rollback} to the given time on the store's clock. Such a bookie writes heartbeats, and has either
+     * stayed registered or never lost data. Waits for the next heartbeats, because the files also contain the registrations of bookies that are down.
+     */
+    public Promise<Boolean> hasWitness(long millis, Loop loop) {
+        return Async.map(
+                        loop,
+                        List.of(registry, registry + "/" + READ_ONLY),
+                        1,
+                        directory -> registered(directory, loop)
+                                .thenCompose(names -> Async.map(
+                                        loop,
+                                        names,
+                                        AWAITED_BOOKIES_MAX,
+                                        name -> isWitness(directory, new BookieId(name), millis, loop))))
+                .thenApply(found -> found.stream().anyMatch(each -> each.contains(true)));
+    }
+
+    private Promise<Boolean> isWitness(String directory, BookieId bookie, long millis, Loop loop) {
+        return store.get(path(bookie), loop)
+                .thenCompose(first -> first == null
+                        ? loop.completed(false)
+                        : awaitChange(path(bookie), first.version(), Deadline.after(loop.clock(), WAIT_MAX), loop)
+                                .thenCompose(waited -> store.get(path(bookie), loop))
+                                .thenCompose(next -> next == null || next.version() == first.version()
+                                        ? loop.completed(false)
+                                        : hasKeptItsState(directory, bookie, millis, loop)));
+    }
+
+    private Promise<Boolean> hasKeptItsState(String directory, BookieId bookie, long millis, Loop loop) {
+        return store.get(directory + "/" + bookie, loop)
+                .thenCompose(registration -> registration != null && registration.createdMillis() <= millis
+                        ? loop.completed(true)
+                        : store.get(BookieIdentity.path(layout, bookie), loop)
+                                .thenApply(node -> node != null
+                                        && BookieIdentity.decode(node.data()).incarnation() == 1));
     }
 
     /** Lists the paths of all heartbeats; the result may be stale. */

@@ -110,7 +110,7 @@ final class BackupRestore {
     /** Runs the command once, and names the bookies that were drained. */
     Findings reconcile(List<BookieId> drained, boolean acceptDataLoss) {
         if (zooKeeperFiles != null && runs++ > 0) {
-            tool.holdInPlace();
+            tool.holdInPlace(acceptDataLoss);
         }
         return tool.reconcile(new RestoreOptions(incarnations, List.of(), drained, WAIT, true, false, acceptDataLoss));
     }

@@ -236,16 +236,15 @@ class RollbackTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void reportsTheLossOfAllDisksInASecondRollback(boolean rejoined) {
+    @ValueSource(ints = {0, 2, 9})
+    void reportsTheLossOfAllDisksInASecondRollback(int rejoined) {
         loseSegment(5, 10);
         restore();
         SimMetadata.Backup files = world.metadata().backup();
         rollBack(files, () -> cluster.bookies().forEach(ClusterBookie::wipe));
-        if (rejoined) {
-            cluster.bookies().forEach(bookie -> bookie.node().restart());
-            world.runFor(SETTLE);
-        }
+        cluster.bookies().stream()
+                .limit(rejoined)
+                .forEach(bookie -> bookie.node().restart());
 
         tool.holdInPlace(true);
 
