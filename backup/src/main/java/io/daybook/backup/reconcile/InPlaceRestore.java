@@ -44,7 +44,8 @@ final class InPlaceRestore {
     }
 
     /**
-     * Finds out whether the streams must be held. They need not if this restore has held them before. Fails if there is nothing to restore.
+     * Finds out whether the streams must be held. They need not if this restore has held them before, and a bookie can rule out another rollback.
+     * Fails if no bookie shows either, unless forced.
      *
      * @param forced whether to proceed although no bookie has detected a restore
      */
@@ -65,7 +66,17 @@ final class InPlaceRestore {
         return store.getLinearizable(RestoreState.path(store.cluster()), loop)
                 .thenCompose(state -> new Heartbeats(store, store.cluster())
                         .hasWitness(state == null ? 0 : state.modifiedMillis(), loop))
-                .thenCompose(witness -> witness || forced ? loop.completed(!witness) : loop.failed(undetected()));
+                .thenCompose(witness -> {
+                    if (witness) {
+                        // The witness may have reported a rollback during the wait.
+                        return reports.rollback(loop).thenApply(rollback -> rollback != Rollback.NONE);
+                    }
+                    return forced
+                            ? loop.completed(true)
+                            : loop.failed(
+                                    new StreamException.Invalid(
+                                            "no running bookie can rule out another rollback; start the bookies, or add --accept-data-loss, which holds all streams again"));
+                });
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */

@@ -95,7 +95,8 @@ public final class Reconciliation {
     }
 
     /**
-     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has done so before.
+     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has done so before
+     * and a bookie can rule out another rollback.
      * Another instance can then {@link #run}. Fails if no rollback is pending and the restore of a backup is unfinished.
      *
      * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do

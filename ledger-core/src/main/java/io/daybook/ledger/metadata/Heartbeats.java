@@ -170,7 +170,7 @@ public final class Heartbeats {
 
     /**
      * Finds out whether a running bookie would have noticed a {@link Rollback} to the given time on the store's clock. Such a bookie writes heartbeats, and has either
-     * stayed registered or never lost data. Waits for the next heartbeats, because the files also contain the registrations of bookies that are down.
+     * stayed registered since then, or existed then and has never lost data. Waits for the next heartbeats, because the files also contain the registrations of bookies that are down.
      */
     public Promise<Boolean> hasWitness(long millis, Loop loop) {
         return Async.map(
@@ -203,6 +203,7 @@ public final class Heartbeats {
                         ? loop.completed(true)
                         : store.get(BookieIdentity.path(layout, bookie), loop)
                                 .thenApply(node -> node != null
+                                        && node.createdMillis() <= millis
                                         && BookieIdentity.decode(node.data()).incarnation() == 1));
     }
 
