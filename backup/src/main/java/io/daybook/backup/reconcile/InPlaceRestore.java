@@ -45,7 +45,7 @@ final class InPlaceRestore {
 
     /**
      * Finds out whether the streams must be held. They need not if this restore has held them before, and a bookie can rule out another rollback.
-     * Fails if no bookie shows either, unless forced.
+     * Unless forced, fails if no bookie has detected a restore or can rule out another rollback.
      *
      * @param forced whether to proceed although no bookie has detected a restore
      */

@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.backup.reconcile.Findings;
@@ -246,7 +247,8 @@ class RollbackTest {
                 .limit(rejoined)
                 .forEach(bookie -> bookie.node().restart());
 
-        tool.holdInPlace(true);
+        assertThatThrownBy(tool::holdInPlace).hasMessageContaining("no running bookie can rule out another rollback");
+tool.holdInPlace(true);
 
         assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
                 .isOne();
