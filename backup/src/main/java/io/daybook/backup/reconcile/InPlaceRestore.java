@@ -13,6 +13,7 @@ import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -64,8 +65,7 @@ final class InPlaceRestore {
     /** The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. */
     private Promise<Boolean> mustHoldAgain(boolean forced) {
         return store.getLinearizable(RestoreState.path(store.cluster()), loop)
-                .thenCompose(state -> new Heartbeats(store, store.cluster())
-                        .hasWitness(state == null ? 0 : state.modifiedMillis(), loop))
+                .thenCompose(state -> hasWitness(state == null ? 0 : state.modifiedMillis()))
                 .thenCompose(witness -> {
                     if (witness) {
                         // The witness may have reported a rollback during the wait.
@@ -77,6 +77,17 @@ final class InPlaceRestore {
                                     new StreamException.Invalid(
                                             "no running bookie can rule out another rollback; start the bookies, or add --accept-data-loss, which holds all streams again"));
                 });
+    }
+
+    private Promise<Boolean> hasWitness(long millis) {
+        return new Heartbeats(store, store.cluster())
+                .hasWitness(
+                        millis,
+                        bookie -> store.get(BookieIdentity.path(store.cluster(), bookie), loop)
+                                .thenApply(node -> node != null
+                                        && node.createdMillis() <= millis
+                                        && BookieIdentity.decode(node.data()).incarnation() == 1),
+                        loop);
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */

@@ -7,12 +7,12 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.identity.BookieIdentity;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +44,6 @@ public final class Heartbeats {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
-    private final ClusterLayout layout;
     private final String parent;
     private final String registry;
 
@@ -60,7 +59,6 @@ public final class Heartbeats {
     public Heartbeats(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
-        this.layout = layout;
         this.parent = layout.ownRoot() + "/heartbeats";
         this.registry = layout.root() + "/available";
     }
@@ -171,8 +169,10 @@ public final class Heartbeats {
     /**
      * Finds out whether a running bookie would have noticed a {@link Rollback} to the given time on the store's clock. Such a bookie writes heartbeats, and has either
      * stayed registered since then, or existed then and has never lost data. Waits for the next heartbeats, because the files also contain the registrations of bookies that are down.
+     *
+     * @param isIntact finds out whether a bookie existed at that time and has never lost data
      */
-    public Promise<Boolean> hasWitness(long millis, Loop loop) {
+    public Promise<Boolean> hasWitness(long millis, Function<BookieId, Promise<Boolean>> isIntact, Loop loop) {
         return Async.map(
                         loop,
                         List.of(registry, registry + "/" + READ_ONLY),
@@ -182,11 +182,12 @@ public final class Heartbeats {
                                         loop,
                                         names,
                                         AWAITED_BOOKIES_MAX,
-                                        name -> isWitness(directory, new BookieId(name), millis, loop))))
+                                        name -> isWitness(directory, new BookieId(name), millis, isIntact, loop))))
                 .thenApply(found -> found.stream().anyMatch(each -> each.contains(true)));
     }
 
-    private Promise<Boolean> isWitness(String directory, BookieId bookie, long millis, Loop loop) {
+    private Promise<Boolean> isWitness(
+            String directory, BookieId bookie, long millis, Function<BookieId, Promise<Boolean>> isIntact, Loop loop) {
         return store.get(path(bookie), loop)
                 .thenCompose(first -> first == null
                         ? loop.completed(false)
@@ -194,17 +195,15 @@ public final class Heartbeats {
                                 .thenCompose(waited -> store.get(path(bookie), loop))
                                 .thenCompose(next -> next == null || next.version() == first.version()
                                         ? loop.completed(false)
-                                        : hasKeptItsState(directory, bookie, millis, loop)));
+                                        : hasKeptItsState(directory, bookie, millis, isIntact, loop)));
     }
 
-    private Promise<Boolean> hasKeptItsState(String directory, BookieId bookie, long millis, Loop loop) {
+    private Promise<Boolean> hasKeptItsState(
+            String directory, BookieId bookie, long millis, Function<BookieId, Promise<Boolean>> isIntact, Loop loop) {
         return store.get(directory + "/" + bookie, loop)
                 .thenCompose(registration -> registration != null && registration.createdMillis() <= millis
                         ? loop.completed(true)
-                        : store.get(BookieIdentity.path(layout, bookie), loop)
-                                .thenApply(node -> node != null
-                                        && node.createdMillis() <= millis
-                                        && BookieIdentity.decode(node.data()).incarnation() == 1));
+                        : isIntact.apply(bookie));
     }
 
     /** Lists the paths of all heartbeats; the result may be stale. */
