@@ -1,7 +1,7 @@
 package io.daybook.sim.cluster;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
@@ -248,7 +248,7 @@ class RollbackTest {
                 .forEach(bookie -> bookie.node().restart());
 
         assertThatThrownBy(tool::holdInPlace).hasMessageContaining("no running bookie can rule out another rollback");
-tool.holdInPlace(true);
+        tool.holdInPlace(true);
 
         assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
                 .isOne();
