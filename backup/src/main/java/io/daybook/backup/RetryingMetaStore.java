@@ -108,6 +108,11 @@ public final class RetryingMetaStore implements MetaStore {
     }
 
     @Override
+    public long connectionId() {
+        return store.connectionId();
+    }
+
+    @Override
     public long generation() {
         return store.generation();
     }

@@ -90,6 +90,11 @@ public class ForwardingMetaStore implements MetaStore {
     }
 
     @Override
+    public long connectionId() {
+        return store.connectionId();
+    }
+
+    @Override
     public long generation() {
         return store.generation();
     }

@@ -40,6 +40,7 @@ public final class SimMetaStore implements MetaStore {
     private long lastReply;
     // Incremented on every disconnect and reconnect, so that a delayed action can detect that it is obsolete.
     private long connectionEpoch;
+    private long connectionChanges;
     private boolean connected = true;
     private boolean suspended;
     private boolean renewing;
@@ -154,6 +155,11 @@ public final class SimMetaStore implements MetaStore {
     }
 
     @Override
+    public long connectionId() {
+        return connectionChanges;
+    }
+
+    @Override
     public Watch watchSession(SessionListener listener, Loop loop) {
         SessionWatch watch = new SessionWatch(listener, (SimLoop) IsolatedLoop.unwrap(loop));
         sessionWatches.add(watch);
@@ -219,6 +225,11 @@ public final class SimMetaStore implements MetaStore {
             removeWatches();
             endLater(session);
         }
+    }
+
+    /** Closes the connection during an outage, without the delay after which the client would give it up. */
+    void disconnect() {
+        suspend(connectionEpoch);
     }
 
     /** Expires the session on the server side. */
@@ -372,13 +383,18 @@ public final class SimMetaStore implements MetaStore {
         } else if (!service.isOpen(session)) {
             renewSoon();
         } else {
+            if (suspended) {
+                connectionChanges++;
+            }
+
             world.after(responseLink.delay(), false, () -> reconnected(epoch));
         }
     }
 
     private void suspend(long epoch) {
-        if (epoch == connectionEpoch && !closed) {
+        if (epoch == connectionEpoch && !closed && !suspended) {
             suspended = true;
+            connectionChanges++;
             notifySessionListeners(Session.SUSPENDED);
         }
     }
@@ -401,6 +417,7 @@ public final class SimMetaStore implements MetaStore {
                 return;
             }
             suspended = false;
+            connectionChanges++;
             session = service.openSession(this);
             world.note(node.name(), "session renewed", session, 0);
             notifySessionListeners(Session.RENEWED);

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +83,7 @@ public final class SimMetadata {
     public static final class Backup {
         private final Map<String, Node> nodes = new LinkedHashMap<>();
         private final Map<String, Integer> sequences = new LinkedHashMap<>();
+        private final Set<Long> sessions = new LinkedHashSet<>();
 
         private Backup() {}
     }
@@ -89,6 +91,7 @@ public final class SimMetadata {
     /** Takes a backup. It can be restored any number of times. */
     public Backup backup() {
         Backup backup = new Backup();
+        backup.sessions.addAll(sessions.keySet());
         backup.nodes.put("/", root.now());
         collect(root, backup.nodes);
         backup.nodes
@@ -103,15 +106,34 @@ public final class SimMetadata {
      * timeout. {@link #changes} is not rolled back, because only the simulator's checks use it and no client sees it.
      */
     public void restore(Backup backup) {
+        restore(backup, node -> false);
+    }
+
+    /**
+     * Restores a backup during an outage that is so short that sessions can survive it.
+     *
+     * @param keepsSession selects the nodes that keep their session, provided that the backup contains it
+     */
+    public void restore(Backup backup, Predicate<String> keepsSession) {
+        Set<Long> kept = new LinkedHashSet<>();
         world.note(SimWorld.METADATA, "restored", backup.nodes.size(), 0);
-        List.copyOf(sessions.values()).forEach(SimMetaStore::expire);
-        sessions.clear();
+        new LinkedHashMap<>(sessions).forEach((session, client) -> {
+            if (backup.sessions.contains(session)
+                    && keepsSession.test(client.node().name())) {
+                kept.add(session);
+                client.disconnect();
+            } else {
+                client.expire();
+            }
+        });
+        sessions.keySet().retainAll(kept);
         change++;
         backup.nodes.keySet().forEach(this::findOrAdd);
         reset(root, backup);
         Set<Long> owners = new LinkedHashSet<>();
         backup.nodes.values().forEach(node -> owners.add(node.ephemeralOwner()));
         owners.remove(0L);
+        owners.removeAll(sessions.keySet());
         world.after(sessionTimeout.toNanos(), true, () -> owners.forEach(this::removeEphemeralNodes));
     }
 
@@ -227,7 +249,7 @@ public final class SimMetadata {
         outageWatchers.remove(changed);
     }
 
-    Duration sessionTimeout() {
+    public Duration sessionTimeout() {
         return sessionTimeout;
     }
 

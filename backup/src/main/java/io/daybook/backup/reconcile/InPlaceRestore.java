@@ -6,9 +6,11 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ConditionalWrites;
-import io.daybook.ledger.metadata.Heartbeats;
+import io.daybook.ledger.metadata.HeartbeatRequests;
 import io.daybook.ledger.metadata.MetaFailures;
+import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
@@ -51,8 +53,8 @@ final class InPlaceRestore {
      * @param forced whether to proceed although no bookie has detected a restore
      */
     Promise<Boolean> mustHold(boolean forced) {
-        return new Heartbeats(store, store.cluster())
-                .awaitRecent(loop)
+        return new HeartbeatRequests(store, store.cluster())
+                .awaitCheck(loop)
                 .thenCompose(checked -> reports.rollback(loop))
                 .thenCompose(rollback -> rollback != Rollback.NONE
                         ? loop.completed(true)
@@ -79,15 +81,23 @@ final class InPlaceRestore {
                 });
     }
 
+    /** Finds out whether a running bookie would have noticed a rollback to the given time on the store's clock. */
     private Promise<Boolean> hasWitness(long millis) {
-        return new Heartbeats(store, store.cluster())
-                .hasWitness(
-                        millis,
-                        bookie -> store.get(BookieIdentity.path(store.cluster(), bookie), loop)
+        return new HeartbeatRequests(store, store.cluster())
+                .responders(loop)
+                .thenCompose(running -> Async.map(loop, running, PARALLELISM, bookie -> isWitness(bookie, millis)))
+                .thenApply(found -> found.contains(true));
+    }
+
+    /** A witness has either stayed registered since then, or existed then and has never lost data. */
+    private Promise<Boolean> isWitness(RegisteredBookie bookie, long millis) {
+        return store.get(new BookieRegistry(store, store.cluster()).path(bookie.id(), bookie.readOnly()), loop)
+                .thenCompose(registration -> registration != null && registration.createdMillis() <= millis
+                        ? loop.completed(true)
+                        : store.get(BookieIdentity.path(store.cluster(), bookie.id()), loop)
                                 .thenApply(node -> node != null
                                         && node.createdMillis() <= millis
-                                        && BookieIdentity.decode(node.data()).incarnation() == 1),
-                        loop);
+                                        && BookieIdentity.decode(node.data()).incarnation() == 1));
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */

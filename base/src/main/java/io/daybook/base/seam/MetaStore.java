@@ -119,6 +119,14 @@ public interface MetaStore extends AutoCloseable {
     long sessionId();
 
     /**
+     * Returns a number that changes when a connection is lost or established, before any response of the next connection completes. While it stays the same,
+     * the store cannot have been restarted.
+     */
+    default long connectionId() {
+        return sessionId();
+    }
+
+    /**
      * Returns a number that increases when this store notices that the metadata was loaded from a backup. Versions start at 0 again then,
      * so one that was read earlier no longer identifies the content of its node.
      */

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>The next heartbeat is written only after these steps, so they are repeated after a crash. A heartbeat is saved on
  * disk only after the metadata store has it, so a crash causes no false alarm.
  *
- * <p>Thread safety: confined to the control loop. Calls must not overlap.
+ * <p>Thread safety: confined to the control loop. Calls must not overlap, except that {@link #save} may overlap the others.
  */
 final class RestoreDetector {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
@@ -51,6 +51,9 @@ final class RestoreDetector {
      * True from the detection of a restore until all steps of {@link #handleRestore} are known to have taken effect.
      */
     private boolean handlingRestore;
+
+    /** Whether the restore that is being handled is a rollback. If the same files are restored again meanwhile, it must be reported again. */
+    private boolean handlingRollback;
 
     private boolean detected;
     private boolean identityVerified;
@@ -103,7 +106,7 @@ final class RestoreDetector {
 
     /** Checks whether the metadata was restored, handles the restore if so, and writes the next heartbeat. */
     Promise<Void> verify() {
-        long session = context.store().sessionId();
+        long connection = context.store().connectionId();
         return heartbeats
                 .read(identity.bookie(), loop)
                 .thenCompose(stored -> reportIfRolledBack(stored)
@@ -111,13 +114,15 @@ final class RestoreDetector {
                         .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
-                    // Start again if the write failed, or if the session changed while a restore was being handled. A
+                    // Start again if the write failed, or if the connection changed while a restore was being handled.
+                    // A
                     // second restore may have undone the steps of handleRestore().
                     if (!applied
-                            || (handlingRestore && session != context.store().sessionId())) {
+                            || (handlingRestore && connection != context.store().connectionId())) {
                         return verify();
                     }
                     handlingRestore = false;
+                    handlingRollback = false;
                     return identityVerified ? loop.completed(null) : verifyIdentity();
                 });
     }
@@ -148,12 +153,18 @@ final class RestoreDetector {
             return loop.completed(null);
         }
         if (stored == null) {
+            // A restore in place has deleted the heartbeat, or the files are older than it.
+            handlingRollback = false;
             return reportIfGeneratorIsBehind();
         }
-        return stored.value().lineage() == lastHeartbeat.lineage()
-                        && stored.value().sequence() < lastHeartbeat.sequence()
-                ? reports.reportRollback(identity.bookie(), stored.version(), loop)
-                : loop.completed(null);
+        boolean older = stored.value().lineage() == lastHeartbeat.lineage()
+                && stored.value().sequence() < lastHeartbeat.sequence();
+        return older || handlingRollback ? reportRollback(stored.version()) : loop.completed(null);
+    }
+
+    private Promise<Void> reportRollback(int heartbeatVersion) {
+        handlingRollback = true;
+        return reports.reportRollback(identity.bookie(), heartbeatVersion, loop);
     }
 
     /**
@@ -167,8 +178,13 @@ final class RestoreDetector {
                         : generator()
                                 .next(loop)
                                 .thenCompose(next -> LedgerIdGenerator.seemsIssuedLater(highest, next)
-                                        ? reports.reportFirstRollback(loop)
+                                        ? reportFirstRollback()
                                         : loop.completed(null)));
+    }
+
+    private Promise<Void> reportFirstRollback() {
+        handlingRollback = true;
+        return reports.reportFirstRollback(loop);
     }
 
     private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {
@@ -194,11 +210,10 @@ final class RestoreDetector {
                 .thenCompose(reason -> reason == Reason.MISSING
                         ? generator()
                                 .next(loop)
-                                .thenCompose(
-                                        next -> next.value() <= ledger && ledger - next.value() <= IDS_PER_HEARTBEAT_MAX
-                                                ? reports.reportRollback(identity.bookie(), heartbeatVersion, loop)
-                                                        .thenApply(reported -> true)
-                                                : loop.completed(next.value() <= ledger))
+                                .thenCompose(next -> next.value() <= ledger
+                                                && ledger - next.value() <= IDS_PER_HEARTBEAT_MAX
+                                        ? reportRollback(heartbeatVersion).thenApply(reported -> true)
+                                        : loop.completed(next.value() <= ledger))
                         : loop.completed(reason == Reason.REUSED));
     }
 

@@ -12,6 +12,7 @@ import io.daybook.bookie.ledger.LedgerGuard;
 import io.daybook.bookie.membership.Identity;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.Heartbeats;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Protects a bookie's data when the metadata is restored from a backup.
  *
- * <p>It runs the {@link RestoreDetector} periodically, for every new ledger, and after every change of the metadata
- * session. Until that check has passed, the bookie neither registers nor deletes a ledger. While {@link RestoreReports}
+ * <p>It runs the {@link RestoreDetector} periodically, for every new ledger, at the request of a client, and after every change of the metadata
+ * connection. Until that check has passed, the bookie neither registers nor deletes a ledger. While {@link RestoreReports}
  * says that garbage collection is stopped, the bookie deletes no ledger, and publishes a report of the ledgers that the
  * metadata does not account for.
  *
@@ -40,11 +41,11 @@ public final class RestoreWatch {
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
     private static final long BUSY_PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
-    private static final long IDLE_SAVE_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final Duration IDLE_SAVE_INTERVAL = Duration.ofMinutes(1);
 
     /**
      * Delays a heartbeat so that several new ledgers share it, and so that its disk sync does not slow down their first
-     * entries.
+     * entries. Also the shortest interval between two responses to clients.
      */
     private static final Duration HEARTBEAT_DELAY = Duration.ofMillis(100);
 
@@ -55,12 +56,17 @@ public final class RestoreWatch {
     private final MetaStore metadata;
     private final TieredEntryStore store;
     private final RestoreReports reports;
+    private final Heartbeats heartbeats;
     private final LedgerGuard guard;
     private final RestoreSurvey survey;
     private final RestoreDetector detector;
     private final Loop loop;
     private final PeriodicTask checks;
     private final PeriodicTask surveys;
+
+    /** Separate from the checks, so that a slow disk does not delay the clients that wait for heartbeats. */
+    private final PeriodicTask saves;
+
     private final List<MetaStore.Watch> watches = new ArrayList<>();
 
     private @Nullable LocalLedgers ledgers;
@@ -71,8 +77,8 @@ public final class RestoreWatch {
     private long invalidations;
 
     private long verifiedInvalidations = -1;
-    private long verifiedSession;
-    private long lastSaveNanos;
+    private long verifiedConnection;
+
     private volatile long lastActivityNanos;
     private volatile boolean stopped;
 
@@ -82,6 +88,10 @@ public final class RestoreWatch {
      */
     private boolean restoreUnresolved;
 
+    /** Whether the request of a client is unanswered. */
+    private boolean requested;
+
+    private long lastResponseNanos;
     private boolean surveyDue;
     private volatile long unaccountedLedgers;
 
@@ -103,12 +113,14 @@ public final class RestoreWatch {
         this.loop = context.loop();
         this.saving = loop.completed(null);
         this.reports = new RestoreReports(metadata, context.cluster());
+        this.heartbeats = new Heartbeats(metadata, context.cluster());
         this.checks = new PeriodicTask(loop, "the metadata heartbeat", this::checkInterval, this::check);
         this.surveys = new PeriodicTask(
                 loop,
                 "the comparison of ledgers with restored metadata",
                 () -> surveyDue ? SURVEY_RETRY : SURVEY_INTERVAL,
                 this::resolve);
+        this.saves = new PeriodicTask(loop, "the saving of the metadata heartbeat", IDLE_SAVE_INTERVAL, this::save);
         this.guard = new LedgerGuard(this::onActivity, surveys::trigger);
         this.survey = new RestoreSurvey(self, store, ledgerLoops, metadataStore, guard, loop);
         this.detector = new RestoreDetector(identity, context, reports, survey, guard);
@@ -125,17 +137,20 @@ public final class RestoreWatch {
     public Promise<Void> start(LocalLedgers local) {
         ledgers = local;
         lastActivityNanos = loop.clock().nanos();
+        lastResponseNanos = lastActivityNanos;
         return detector.load()
                 .thenCompose(wasStopped -> {
                     restoreUnresolved = wasStopped;
                     watches.add(metadata.watchSession(state -> invalidate(), loop));
                     watches.add(reports.watch(this::invalidate, loop));
+                    watches.add(heartbeats.watchRequests(this::onRequest, loop));
                     return verified();
                 })
+                .thenCompose(done -> saves.runNow())
                 .thenCompose(done -> restoreUnresolved ? surveys.runNow() : loop.completed(null));
     }
 
-    /** Completes when the metadata has been verified in the current session, and ledger ids are safe to issue. */
+    /** Completes when the metadata has been verified on the current connection, and ledger ids are safe to issue. */
     public Promise<Void> verified() {
         return isVerified() ? loop.completed(null) : checks.runNow().thenCompose(done -> verified());
     }
@@ -156,23 +171,28 @@ public final class RestoreWatch {
         checks.trigger();
     }
 
+    private void onRequest() {
+        requested = true;
+        checks.trigger();
+    }
+
     /** Writes and saves a last heartbeat, so that a restore of any backup taken before the shutdown is detected. */
     public Promise<Void> finish() {
-        lastActivityNanos = loop.clock().nanos();
-        return checks.runNow();
+        return checks.runNow().thenCompose(written -> saves.runNow());
     }
 
     /** Stops the watch. Completes when it no longer writes to the bookie's directories. */
     public Promise<Void> close() {
         checks.close();
         surveys.close();
+        saves.close();
         watches.forEach(MetaStore.Watch::close);
         watches.clear();
         return saving;
     }
 
     private boolean isVerified() {
-        return verifiedInvalidations == invalidations && verifiedSession == metadata.sessionId();
+        return verifiedInvalidations == invalidations && verifiedConnection == metadata.connectionId();
     }
 
     private boolean isBusy() {
@@ -192,7 +212,8 @@ public final class RestoreWatch {
         if (!isVerified()) {
             return verify();
         }
-        return Async.delay(loop, HEARTBEAT_DELAY).thenCompose(waited -> {
+        boolean urgent = requested && loop.clock().nanos() - lastResponseNanos >= HEARTBEAT_DELAY.toNanos();
+        return Async.delay(loop, urgent ? Duration.ZERO : HEARTBEAT_DELAY).thenCompose(waited -> {
             if (checks.isClosed()) {
                 return loop.completed(null);
             }
@@ -201,32 +222,50 @@ public final class RestoreWatch {
     }
 
     private Promise<Void> writeHeartbeat() {
-        return detector.writeHeartbeat().thenCompose(written -> {
+        return (requested ? respond() : detector.writeHeartbeat()).thenCompose(written -> {
             if (!written || !isVerified()) {
                 invalidations++;
                 return verify();
             }
-            return isBusy() || loop.clock().nanos() - lastSaveNanos >= IDLE_SAVE_NANOS ? save() : loop.completed(null);
+            if (isBusy()) {
+                saves.trigger();
+            }
+            return loop.completed(null);
         });
+    }
+
+    /** Writes the two heartbeats that a client waits for. */
+    private Promise<Boolean> respond() {
+        requested = false;
+        lastResponseNanos = loop.clock().nanos();
+        return detector.writeHeartbeat()
+                .thenCompose(written -> written ? writeOn(verifiedConnection) : loop.completed(false));
     }
 
     private Promise<Void> verify() {
         long invalidationsBefore = invalidations;
-        long session = metadata.sessionId();
+        long connection = metadata.connectionId();
+        requested = false;
         return detector.verify()
                 .thenCompose(done -> reports.collectionStopped(loop))
                 // A restore can remove the node that stops garbage collection, as if an operator had resumed it. The
                 // second heartbeat tells the two cases apart: a restore also removes the heartbeat that verify() has
                 // just written, so the write fails.
-                .thenCompose(stoppedNow -> detector.writeHeartbeat().thenCompose(written -> {
+                .thenCompose(stoppedNow -> writeOn(connection).thenCompose(written -> {
                     if (!written) {
                         return verify();
                     }
                     verifiedInvalidations = invalidationsBefore;
-                    verifiedSession = session;
+                    verifiedConnection = connection;
                     updateCollectionState(stoppedNow);
-                    return save();
+                    saves.trigger();
+                    return loop.completed(null);
                 }));
+    }
+
+    /** Clients rely on the second heartbeat of a connection, so it must follow a verification on that connection. */
+    private Promise<Boolean> writeOn(long connection) {
+        return connection == metadata.connectionId() ? detector.writeHeartbeat() : loop.completed(false);
     }
 
     private void updateCollectionState(boolean stoppedNow) {
@@ -249,10 +288,7 @@ public final class RestoreWatch {
     }
 
     private Promise<Void> save() {
-        if (!checks.isClosed()) {
-            lastSaveNanos = loop.clock().nanos();
-            saving = detector.save(restoreUnresolved);
-        }
+        saving = detector.save(restoreUnresolved);
         return saving;
     }
 
@@ -269,7 +305,8 @@ public final class RestoreWatch {
         // A reused id may be the first sign of a restore, so the heartbeat is checked first.
         return checks.runNow()
                 .thenCompose(checked -> verified())
-                .thenCompose(done -> restoreUnresolved ? surveyAll() : deleteReused())
+                .thenCompose(
+                        done -> restoreUnresolved ? saves.runNow().thenCompose(saved -> surveyAll()) : deleteReused())
                 .thenRun(() -> surveyDue = false);
     }
 

@@ -93,7 +93,7 @@ public final class BookieServer {
      * leave tombstones (R65).
      */
     private static final String FEATURES =
-            "durable-fence,incarnation,tombstone,group-add,striped-batch-read,entry-list-range,suspect-report,scrub";
+            "durable-fence,incarnation,tombstone,group-add,striped-batch-read,entry-list-range,suspect-report,scrub,heartbeat-request";
 
     private final BookieConfig config;
     private final BookieSeams seams;

@@ -80,6 +80,11 @@ public record ReadOnlyStore(MetaStore store) implements MetaStore {
     }
 
     @Override
+    public long connectionId() {
+        return store.connectionId();
+    }
+
+    @Override
     public long generation() {
         return store.generation();
     }

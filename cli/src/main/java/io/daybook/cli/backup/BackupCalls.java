@@ -16,7 +16,7 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.metadata.Heartbeats;
+import io.daybook.ledger.metadata.HeartbeatRequests;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
@@ -88,8 +88,8 @@ public final class BackupCalls {
 
     /** Reads the state of a rollback, after the bookies have had time to detect one. */
     public static Rollback rollback(Connection connection) {
-        new Heartbeats(connection.store(), connection.layout())
-                .awaitRecent(connection.loop())
+        new HeartbeatRequests(connection.store(), connection.layout())
+                .awaitCheck(connection.loop())
                 .join();
         return new RestoreReports(connection.store(), connection.layout())
                 .rollback(connection.loop())

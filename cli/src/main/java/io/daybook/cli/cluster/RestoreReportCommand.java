@@ -13,6 +13,8 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.RestoreReport;
 import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.RestoreState;
+import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
 import java.util.List;
 import java.util.Map;
@@ -69,10 +71,23 @@ final class RestoreReportCommand extends ConnectedCommand {
             BackupCalls.repair(connection, client.read().streams(), acceptDataLoss);
             reassign(connection, Objects.requireNonNullElse(read(connection), reports));
         }
-        System.err.println("the metadata was restored from a backup, and garbage collection is stopped;"
-                + " finish 'daybook cluster restore' (with --in-place if ZooKeeper's own files were restored),"
-                + " salvage what you need, then run 'daybook cluster resume-gc'");
+        System.err.println("the metadata was restored from a backup, and garbage collection is stopped; "
+                + unfinishedStep(connection) + "salvage what you need, then run 'daybook cluster resume-gc'");
         return ExitCode.PROBLEMS;
+    }
+
+    private static String unfinishedStep(Connection connection) {
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())
+                .join();
+        Rollback rollback = new RestoreReports(connection.store(), connection.layout())
+                .rollback(connection.loop())
+                .join();
+        if (restore == null || rollback != Rollback.NONE) {
+            return "if the cluster has streams, run 'daybook cluster restore --in-place --yes'; ";
+        }
+        return restore.reconciled()
+                ? ""
+                : "finish the restore with %s, ".formatted(BackupCalls.restoreCommand(restore));
     }
 
     private static void reassign(Connection connection, List<Versioned<RestoreReport>> reports) {

@@ -12,7 +12,12 @@ import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The registry of the cluster's bookies: which exist, which are up, and at which addresses. Bookies {@link #register}
@@ -25,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * {@link MetaException} or {@link MalformedMetadataException}.
  */
 public final class BookieRegistry implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(BookieRegistry.class);
+    private static final int READ_PARALLELISM = 16;
+
     private final MetaStore store;
     private final ConditionalWrites writes;
     private final String cookies;
@@ -111,6 +119,31 @@ public final class BookieRegistry implements AutoCloseable {
                                 : store.get(path(bookie, true), loop)
                                         .thenApply(readOnlyNode ->
                                                 readOnlyNode == null ? null : decoded(bookie, true, readOnlyNode))));
+    }
+
+    /** Reads all registrations, bypassing the cached list. Omits those that cannot be parsed. */
+    Promise<List<RegisteredBookie>> registered(Loop loop) {
+        SortedSet<BookieId> ids = new TreeSet<>();
+        return Async.forEach(
+                        loop,
+                        List.of(root, root + "/readonly"),
+                        1,
+                        parent -> store.children(parent, loop)
+                                .thenAccept(names -> Objects.requireNonNullElse(names, List.<String>of()).stream()
+                                        .filter(BookieId::valid)
+                                        .map(BookieId::new)
+                                        .forEach(ids::add)))
+                .thenCompose(listed -> Async.<BookieId, @Nullable RegisteredBookie>map(
+                        loop, List.copyOf(ids), READ_PARALLELISM, id -> findReadable(id, loop)))
+                .thenApply(found -> found.stream().filter(Objects::nonNull).toList());
+    }
+
+    /** Like {@link #find}, but treats a registration that cannot be parsed as missing, as {@link #members} does. */
+    Promise<@Nullable RegisteredBookie> findReadable(BookieId bookie, Loop loop) {
+        return find(bookie, loop).recoverWith(MalformedMetadataException.class, unreadable -> {
+            LOG.debug("ignoring bookie {}: {}", bookie, unreadable.getMessage());
+            return loop.completed(null);
+        });
     }
 
     /** Lists the bookies that have a cookie, ordered by id: all that have joined and were not decommissioned. */

@@ -42,6 +42,9 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     /** The feature of a bookie that can return the list of a ledger's entries in parts. */
     public static final String ENTRY_LIST_RANGE = "entry-list-range";
 
+    /** The feature of a bookie that responds to {@link HeartbeatRequests}. */
+    public static final String HEARTBEAT_REQUEST = "heartbeat-request";
+
     /** The property with a number that increases whenever the bookie may have lost data (R2). */
     public static final String INCARNATION = "daybook.incarnation";
 

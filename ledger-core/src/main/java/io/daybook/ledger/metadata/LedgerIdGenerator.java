@@ -52,7 +52,9 @@ public final class LedgerIdGenerator {
 
     private final AtomicLong highestIssued = new AtomicLong(-1);
 
-    private final Heartbeats heartbeats;
+    private final HeartbeatRequests heartbeats;
+    private final ConnectionCheck bookies = new ConnectionCheck();
+    private final long firstConnection;
     private volatile long trustedSession;
     private volatile boolean usesLongIds;
 
@@ -66,7 +68,8 @@ public final class LedgerIdGenerator {
         this.store = store;
         this.writes = new ConditionalWrites(store);
         this.layout = layout;
-        this.heartbeats = new Heartbeats(store, layout);
+        this.heartbeats = new HeartbeatRequests(store, layout);
+        this.firstConnection = store.connectionId();
         this.trustedSession = store.sessionId();
     }
 
@@ -86,7 +89,7 @@ public final class LedgerIdGenerator {
     /** Generates the next id. */
     public Promise<LedgerId> next(Loop loop) {
         long floor = highestIssued.get();
-        return Async.on(loop, () -> drawInTrustedSession(loop))
+        return Async.on(loop, () -> drawOnTrustedConnection(loop))
                 .thenCompose(id -> id.value() > floor
                         ? loop.completed(id)
                         : advancePast(floor, loop).thenCompose(advanced -> drawUncached(loop)))
@@ -136,18 +139,26 @@ public final class LedgerIdGenerator {
     }
 
     /**
-     * Draws an id. A new session may mean that the metadata was restored, because a restore ends every session. In a
-     * new session, this method therefore first waits for the next heartbeats of the bookies, which advance the
-     * generator if they detect a restore. The bookies to wait for are known because the backup still lists them as
-     * registered.
+     * Draws an id. The metadata may have been restored while this client was disconnected. On a new connection, this method therefore first
+     * waits for the heartbeats of the bookies, which advance the generator if they detect a restore.
      */
-    private Promise<LedgerId> drawInTrustedSession(Loop loop) {
-        long session = store.sessionId();
-        Promise<Void> trusted = session == trustedSession
-                ? loop.completed(null)
-                : heartbeats.awaitNext(loop).thenRun(() -> trustedSession = session);
+    private Promise<LedgerId> drawOnTrustedConnection(Loop loop) {
+        long connection = store.connectionId();
+        Promise<Boolean> trusted = connection == firstConnection
+                ? loop.completed(true)
+                : bookies.result(connection, () -> awaitBookies(loop), loop);
         return trusted.thenCompose(done -> draw(loop))
-                .thenCompose(id -> store.sessionId() == session ? loop.completed(id) : drawInTrustedSession(loop));
+                .thenCompose(
+                        id -> store.connectionId() == connection ? loop.completed(id) : drawOnTrustedConnection(loop));
+    }
+
+    /** Bookies of earlier releases take seconds to respond, so they are awaited only in a new session. */
+    private Promise<Boolean> awaitBookies(Loop loop) {
+        long session = store.sessionId();
+        return heartbeats.awaitAdvance(session != trustedSession, loop).thenApply(done -> {
+            trustedSession = session;
+            return true;
+        });
     }
 
     private Promise<Long> skipShort(long highest, long margin, Loop loop) {

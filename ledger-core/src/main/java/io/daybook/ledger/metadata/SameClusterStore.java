@@ -55,7 +55,7 @@ public final class SameClusterStore implements MetaStore {
     private final @Nullable RollbackCheck rollbackCheck;
 
     private final AtomicLong idChanges = new AtomicLong();
-    // The last successful check. It is valid only for its session, and until idChanges is incremented.
+    // The last successful check. It is valid only for its session and connection, and until idChanges is incremented.
     private volatile @Nullable Verification verification;
     // The creation time of the id's node in the last successful check. A restore creates the node again.
     private @Nullable Long idCreatedMillis;
@@ -64,7 +64,7 @@ public final class SameClusterStore implements MetaStore {
     private volatile @Nullable Kind lastFailure;
 
     /** A successful check of the instance id, with the store that sends requests in the checked session. */
-    private record Verification(long session, long idChanges, MetaStore store) {}
+    private record Verification(long session, long connection, long idChanges, MetaStore store) {}
 
     /**
      * Wraps a store.
@@ -128,9 +128,7 @@ public final class SameClusterStore implements MetaStore {
      */
     public Promise<Boolean> isCheckedByBookies(Loop loop) {
         RollbackCheck check = rollbackCheck;
-        return check == null
-                ? loop.completed(true)
-                : loop.adopt(send(verified -> check.isChecked(verified, store.sessionId(), loop), loop));
+        return check == null ? loop.completed(true) : loop.adopt(send(verified -> check.isChecked(loop), loop));
     }
 
     /** Returns whether the last check has found the instance id of a different cluster. */
@@ -199,6 +197,11 @@ public final class SameClusterStore implements MetaStore {
     @Override
     public long sessionId() {
         return store.sessionId();
+    }
+
+    @Override
+    public long connectionId() {
+        return store.connectionId();
     }
 
     @Override
@@ -277,7 +280,10 @@ public final class SameClusterStore implements MetaStore {
     private <T extends @Nullable Object> Promise<T> send(Function<MetaStore, Promise<T>> request, Loop loop) {
         Verification last = verification;
         long session = store.sessionId();
-        Promise<T> response = last != null && last.idChanges() == idChanges.get() && last.session() == session
+        Promise<T> response = last != null
+                        && last.idChanges() == idChanges.get()
+                        && last.session() == session
+                        && last.connection() == store.connectionId()
                 ? request.apply(last.store())
                 : verify(session, loop).thenCompose(found -> request.apply(found.store()));
         return MetaFailures.recover(
@@ -288,6 +294,7 @@ public final class SameClusterStore implements MetaStore {
 
     private Promise<Verification> verify(long session, Loop loop) {
         long changes = idChanges.get();
+        long connection = store.connectionId();
         MetaStore asked = store.inSession(session);
         return asked.getLinearizable(idPath, loop)
                 .thenCompose(id -> id != null || cluster.instanceId() != null
@@ -305,7 +312,7 @@ public final class SameClusterStore implements MetaStore {
                     }
                     return rollbackCheck == null
                             ? loop.<@Nullable Node>completed(node)
-                            : rollbackCheck.isPending(asked, session, loop).<@Nullable Node>thenApply(pending -> {
+                            : rollbackCheck.isPending(loop).<@Nullable Node>thenApply(pending -> {
                                 if (pending) {
                                     throw rolledBack();
                                 }
@@ -320,7 +327,7 @@ public final class SameClusterStore implements MetaStore {
                     if (node != null) {
                         noteCreation(node.createdMillis());
                     }
-                    Verification found = new Verification(session, changes, asked);
+                    Verification found = new Verification(session, connection, changes, asked);
                     verification = found;
                     return found;
                 });

@@ -7,6 +7,7 @@ import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.ledger.BookieId;
 import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -31,8 +32,8 @@ final class BackupRestore {
     /** A bookie detects a rollback only if it has written a heartbeat since the files were copied. */
     static final Duration FILES_AGE_MIN = Duration.ofSeconds(6);
 
-    /** How long ZooKeeper is down while its files are replaced. */
-    static final Duration FILES_OUTAGE = Duration.ofSeconds(20);
+    /** The longest time for which ZooKeeper is down while its files are replaced. */
+    private static final Duration FILES_OUTAGE_MAX = Duration.ofSeconds(20);
 
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int RUNS_MAX = 6;
@@ -98,8 +99,12 @@ final class BackupRestore {
     }
 
     private void restoreInPlace(SimMetadata.Backup files, Duration untilCommand) {
-        world.runFor(FILES_OUTAGE);
-        world.metadata().restore(files);
+        SimRandom random = world.random("rollback");
+        long outageNanos = random.between(0, FILES_OUTAGE_MAX.toNanos());
+        world.runFor(Duration.ofNanos(outageNanos));
+        boolean brief = outageNanos < world.metadata().sessionTimeout().toNanos();
+        long survivalPercent = brief ? 50 * random.between(0, 2) : 0;
+        world.metadata().restore(files, node -> random.between(0, 99) < survivalPercent);
         world.metadata().outage(false);
         world.runFor(untilCommand);
         // Only a bookie that still has its disks can detect the restore.

@@ -8,7 +8,8 @@ import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.ledger.metadata.Heartbeats;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.HeartbeatRequests;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** ZooKeeper is started from older files while the clients keep running. */
@@ -72,6 +74,88 @@ class RollbackTest {
         assertThat(early).isNotCompleted();
         assertThat(stored().getSegmentsCount()).isOne();
         assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void rejectsWritersIfOnlyTheBookiesOfOneLedgerKnowOfTheRollback(boolean newClient, boolean sessionsSurvive) {
+        world.runFor(Duration.ofMinutes(2));
+        SimMetadata.Backup files = world.metadata().backup();
+        write(namespace, 5, 10);
+        long lost = world.await(namespace.describe("s")).segments().get(1).ledger();
+        List<BookieId> witnesses = Objects.requireNonNull(cluster.ledgers().get(lost))
+                .lastFragment()
+                .bookies();
+        world.metadata().outage(true);
+        witnesses.forEach(id -> cluster.bookie(id).node().pause(Duration.ofSeconds(4)));
+        world.runFor(Duration.ofMillis(100));
+        world.metadata().restore(files, node -> sessionsSurvive);
+        world.metadata().outage(false);
+
+        CompletableFuture<Namespace> client = newClient
+                ? cluster.connect(cluster.newNode("new")).thenApply(SimCluster.Client::namespace)
+                : CompletableFuture.completedFuture(namespace);
+        CompletableFuture<AppendResult> early = client.thenCompose(each -> each.openWriter("s"))
+                .thenCompose(writer -> writer.append(LogRecord.of("10")));
+        world.runFor(SETTLE);
+
+        assertThat(early).isNotCompleted();
+        assertThat(stored().getSegmentsCount()).isOne();
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @Test
+    void connectsWithoutWaitingForIdleBookiesOrOneThatHasCrashed() {
+        world.runFor(Duration.ofMinutes(2));
+        cluster.bookies().get(0).node().kill();
+
+        CompletableFuture<SimCluster.Client> client = cluster.connect(cluster.newNode("new"));
+        world.runFor(Duration.ofSeconds(1));
+
+        assertThat(client).isCompleted();
+    }
+
+    @Test
+    void connectsWithoutWaitingForTheDisksOfTheBookies() {
+        cluster.bookies().forEach(bookie -> bookie.node().disk().latency(Duration.ZERO, Duration.ofMinutes(1)));
+        world.runFor(Duration.ofSeconds(3));
+
+        CompletableFuture<SimCluster.Client> client = cluster.connect(cluster.newNode("new"));
+        world.runFor(Duration.ofSeconds(1));
+
+        assertThat(client).isCompleted();
+    }
+
+    @Test
+    void isReportedAgainIfTheFilesAreRestoredWhileABookieHandlesIt() {
+        ClusterBookie witness = cluster.bookies().get(0);
+        SimMetadata.Backup files = world.metadata().backup();
+        rollBack(
+                files,
+                () -> cluster.bookies().stream()
+                        .skip(1)
+                        .forEach(bookie -> bookie.node().kill()));
+        String report = cluster.layout().ownRoot() + "/restored/" + witness.id();
+        assertThat(world.runUntil(() -> world.metadata().node(report) != null, SETTLE))
+                .isTrue();
+
+        witness.node().pause(Duration.ofSeconds(9));
+        rollBack(files, () -> {});
+        world.runFor(SETTLE);
+
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @Test
+    void failsTheCheckIfRegisteredBookiesDoNotRespond() {
+        world.metadata().sessionTimeout(Duration.ofMinutes(5));
+        cluster.bookies().forEach(bookie -> bookie.node().kill());
+
+        Promise<Boolean> checked =
+                new HeartbeatRequests(editor.metaStore(), cluster.layout()).awaitCheck(editor.loop("main"));
+
+        assertThatThrownBy(() -> world.await(checked))
+                .hasMessageContaining("are registered, but have not written a heartbeat");
     }
 
     @Test
@@ -171,7 +255,7 @@ class RollbackTest {
         }
 
         Promise<Boolean> confirmed =
-                new Heartbeats(editor.metaStore(), cluster.layout()).awaitRecent(editor.loop("main"));
+                new HeartbeatRequests(editor.metaStore(), cluster.layout()).awaitCheck(editor.loop("main"));
         world.runFor(Duration.ofSeconds(5));
 
         assertThat(confirmed).isCompleted();
@@ -265,7 +349,7 @@ class RollbackTest {
     private void rollBack(SimMetadata.Backup files, Runnable beforeStart) {
         world.runFor(BackupRestore.FILES_AGE_MIN);
         world.metadata().outage(true);
-        world.runFor(BackupRestore.FILES_OUTAGE);
+        world.runFor(Duration.ofMillis(100));
         world.metadata().restore(files);
         beforeStart.run();
         world.metadata().outage(false);

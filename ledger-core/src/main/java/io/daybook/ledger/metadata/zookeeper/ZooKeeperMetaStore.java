@@ -307,6 +307,11 @@ public final class ZooKeeperMetaStore implements MetaStore {
     }
 
     @Override
+    public long connectionId() {
+        return session.connectionChanges();
+    }
+
+    @Override
     public Duration sessionTimeout(Duration requested) {
         return session.timeout();
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.apache.curator.RetryPolicy;
 import org.apache.curator.RetrySleeper;
@@ -69,6 +70,7 @@ final class ZooKeeperSession {
 
     private volatile boolean connected;
     private volatile long id;
+    private final AtomicLong connectionChanges = new AtomicLong();
     private volatile Duration timeout;
     private volatile @Nullable Code refusal;
     private volatile boolean closed;
@@ -235,6 +237,11 @@ final class ZooKeeperSession {
         return id;
     }
 
+    /** Returns how often a connection was established or lost, in all sessions. */
+    long connectionChanges() {
+        return connectionChanges.get();
+    }
+
     /** Returns the session timeout that the server has granted, or the requested one before the first connection. */
     Duration timeout() {
         return timeout;
@@ -354,6 +361,7 @@ final class ZooKeeperSession {
         handles.closeSpares();
         long previous = id;
         id = client.getSessionId();
+        connectionChanges.incrementAndGet();
         refusal = null;
         setTimeout(Duration.ofMillis(client.getSessionTimeout()));
         connected = true;
@@ -372,6 +380,7 @@ final class ZooKeeperSession {
             return false;
         }
         connected = false;
+        connectionChanges.incrementAndGet();
         LOG.warn("lost the connection to ZooKeeper; open ledgers continue, but nothing new can be created");
         notifyListeners(Session.SUSPENDED);
         return true;
