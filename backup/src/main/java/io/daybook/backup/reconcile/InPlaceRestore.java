@@ -16,6 +16,7 @@ import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.repair.RepairLocks;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -121,6 +122,8 @@ final class InPlaceRestore {
                 .thenCompose(done -> writes.update(RestoreState.path(store.cluster()), node -> state, loop))
                 // The copy may contain the reports of an earlier restore.
                 .thenCompose(done -> deleteChildren(own + "/restored"))
+                // If a session has survived, its owner does not know that a lock which it had released is back.
+                .thenCompose(done -> deleteChildren(RepairLocks.directory(store.cluster())))
                 // A bookie whose heartbeat node is missing reports again, but records no rollback.
                 .thenCompose(done -> deleteChildren(own + "/heartbeats"))
                 .thenCompose(done -> reports.advanceRollback(Rollback.HELD, loop));

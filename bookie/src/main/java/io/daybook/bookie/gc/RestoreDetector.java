@@ -38,6 +38,7 @@ final class RestoreDetector {
     private final Heartbeats heartbeats;
     private final HeartbeatFiles files;
     private final RestoreReports reports;
+    private final RollbackReporter rollbacks;
     private final RestoreSurvey survey;
     private final LedgerGuard guard;
     private final Loop loop;
@@ -51,9 +52,6 @@ final class RestoreDetector {
      * True from the detection of a restore until all steps of {@link #handleRestore} are known to have taken effect.
      */
     private boolean handlingRestore;
-
-    /** Whether the restore that is being handled is a rollback. If the same files are restored again meanwhile, it must be reported again. */
-    private boolean handlingRollback;
 
     private boolean detected;
     private boolean identityVerified;
@@ -75,6 +73,7 @@ final class RestoreDetector {
         this.heartbeats = new Heartbeats(context.store(), context.cluster());
         this.files = new HeartbeatFiles(identity.directories(), context.disk(), context.loop());
         this.reports = reports;
+        this.rollbacks = new RollbackReporter(identity.bookie(), context.store(), context.cluster(), context.loop());
         this.survey = survey;
         this.guard = guard;
         this.loop = context.loop();
@@ -114,15 +113,14 @@ final class RestoreDetector {
                         .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
-                    // Start again if the write failed, or if the connection changed while a restore was being handled.
-                    // A
-                    // second restore may have undone the steps of handleRestore().
+                    // Start again if the write failed, or if the connection changed while a restore was being handled,
+                    // because a second restore may have undone the steps of handleRestore().
                     if (!applied
                             || (handlingRestore && connection != context.store().connectionId())) {
                         return verify();
                     }
                     handlingRestore = false;
-                    handlingRollback = false;
+                    rollbacks.forget();
                     return identityVerified ? loop.completed(null) : verifyIdentity();
                 });
     }
@@ -153,38 +151,11 @@ final class RestoreDetector {
             return loop.completed(null);
         }
         if (stored == null) {
-            // A restore in place has deleted the heartbeat, or the files are older than it.
-            handlingRollback = false;
-            return reportIfGeneratorIsBehind();
+            return rollbacks.reportIfGeneratorIsBehind(guard.highestLedger());
         }
         boolean older = stored.value().lineage() == lastHeartbeat.lineage()
                 && stored.value().sequence() < lastHeartbeat.sequence();
-        return older || handlingRollback ? reportRollback(stored.version()) : loop.completed(null);
-    }
-
-    private Promise<Void> reportRollback(int heartbeatVersion) {
-        handlingRollback = true;
-        return reports.reportRollback(identity.bookie(), heartbeatVersion, loop);
-    }
-
-    /**
-     * Handles a missing heartbeat. Either the bookie has missed a restore, which has advanced the id generator, or the files are older than the heartbeat's node.
-     */
-    private Promise<Void> reportIfGeneratorIsBehind() {
-        long highest = guard.highestLedger();
-        return reports.collectionStopped(loop)
-                .thenCompose(stopped -> stopped
-                        ? loop.completed(null)
-                        : generator()
-                                .next(loop)
-                                .thenCompose(next -> LedgerIdGenerator.seemsIssuedLater(highest, next)
-                                        ? reportFirstRollback()
-                                        : loop.completed(null)));
-    }
-
-    private Promise<Void> reportFirstRollback() {
-        handlingRollback = true;
-        return reports.reportFirstRollback(loop);
+        return older ? rollbacks.report(stored.version()) : rollbacks.repeatIfLost(stored.version());
     }
 
     private Promise<Boolean> wasRestored(@Nullable Versioned<Heartbeat> node) {
@@ -212,7 +183,7 @@ final class RestoreDetector {
                                 .next(loop)
                                 .thenCompose(next -> next.value() <= ledger
                                                 && ledger - next.value() <= IDS_PER_HEARTBEAT_MAX
-                                        ? reportRollback(heartbeatVersion).thenApply(reported -> true)
+                                        ? rollbacks.report(heartbeatVersion).thenApply(reported -> true)
                                         : loop.completed(next.value() <= ledger))
                         : loop.completed(reason == Reason.REUSED));
     }

@@ -225,7 +225,13 @@ public final class Registration {
                         ? store.cas(path, info.encode(), node.version(), loop).thenApply(reverted -> true)
                         : store.getLinearizable(path, loop)
                                 .thenApply(latest -> latest != null && isOwn(latest) && hasOwnData(latest)))
+                .thenCompose(current -> current ? isAbsentFromOtherList() : loop.completed(false))
                 .exceptionally(failure -> false);
+    }
+
+    /** A rollback of the metadata can bring back a node that this session has deleted. */
+    private Promise<Boolean> isAbsentFromOtherList() {
+        return store.get(registry.path(bookie, !readOnly), loop).thenApply(node -> node == null || !isOwn(node));
     }
 
     private boolean isOwn(Node node) {

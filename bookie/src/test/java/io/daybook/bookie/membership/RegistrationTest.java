@@ -16,6 +16,7 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
@@ -55,6 +56,22 @@ final class RegistrationTest {
         world.runFor(Duration.ofSeconds(30));
 
         assertThat(owner(false)).isNotEqualTo(before).isEqualTo(node.metaStore().sessionId());
+    }
+
+    @Test
+    void removesTheNodeThatARollbackBringsBack() {
+        Registration registration = world.await(register(node, 1));
+        world.await(registration.readOnly(true));
+        SimMetadata.Backup files = world.metadata().backup();
+        world.await(registration.readOnly(false));
+
+        world.metadata().outage(true);
+        world.metadata().restore(files, name -> true);
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(5));
+
+        assertThat(owner(false)).isEqualTo(node.metaStore().sessionId());
+        assertThat(owner(true)).isZero();
     }
 
     @Test

@@ -82,12 +82,15 @@ final class RestoreReportCommand extends ConnectedCommand {
         Rollback rollback = new RestoreReports(connection.store(), connection.layout())
                 .rollback(connection.loop())
                 .join();
-        if (restore == null || rollback != Rollback.NONE) {
-            return "if the cluster has streams, run 'daybook cluster restore --in-place --yes'; ";
+        if (restore != null && rollback == Rollback.NONE) {
+            if (!restore.reconciled()) {
+                return "finish the restore with %s, ".formatted(BackupCalls.restoreCommand(restore));
+            }
+            if (restore.isInPlace()) {
+                return "";
+            }
         }
-        return restore.reconciled()
-                ? ""
-                : "finish the restore with %s, ".formatted(BackupCalls.restoreCommand(restore));
+        return "if ZooKeeper's own files were restored, run 'daybook cluster restore --in-place --yes'; ";
     }
 
     private static void reassign(Connection connection, List<Versioned<RestoreReport>> reports) {

@@ -103,14 +103,19 @@ public final class RestoreReports {
                 return loop.completed(null);
             }
             List<Op> operations = new ArrayList<>(List.of(new Op.Set(parent, Rollback.NONE.encode(), node.version())));
-            String id = layout.instanceId();
-            if (id != null) {
-                String idPath = layout.root() + "/INSTANCEID";
-                operations.add(new Op.Delete(idPath, MetaStore.ANY_VERSION));
-                operations.add(new Op.Create(idPath, id.getBytes(StandardCharsets.UTF_8), MetaStore.Mode.PERSISTENT));
-            }
+            operations.addAll(recreationOfInstanceId());
             return writes.multi(operations, parent, current -> Rollback.decode(current) == Rollback.NONE, loop);
         });
+    }
+
+    private List<Op> recreationOfInstanceId() {
+        String id = layout.instanceId();
+        String path = layout.root() + "/INSTANCEID";
+        return id == null
+                ? List.of()
+                : List.of(
+                        new Op.Delete(path, MetaStore.ANY_VERSION),
+                        new Op.Create(path, id.getBytes(StandardCharsets.UTF_8), MetaStore.Mode.PERSISTENT));
     }
 
     /** Creates or replaces a report. Fails with NO_NODE if collection has been resumed. */
@@ -154,20 +159,25 @@ public final class RestoreReports {
      * @return a promise that fails with BAD_VERSION, NO_NODE or NOT_EMPTY if the reports have changed since
      */
     public Promise<Void> resumeCollection(List<Versioned<RestoreReport>> reviewed, Loop loop) {
-        List<Op> deletions = new ArrayList<>();
+        List<Op> operations = new ArrayList<>();
         reviewed.forEach(
-                report -> deletions.add(new Op.Delete(path(report.value().bookie()), report.version())));
-        deletions.add(new Op.Delete(parent, MetaStore.ANY_VERSION));
+                report -> operations.add(new Op.Delete(path(report.value().bookie()), report.version())));
+        operations.add(new Op.Delete(parent, MetaStore.ANY_VERSION));
         return RestoreState.read(store, layout, loop).thenCompose(state -> {
             // The next restore in place must not look like a repetition of this one.
             if (state != null && state.isInPlace()) {
-                deletions.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
+                operations.add(new Op.Delete(RestoreState.path(layout), MetaStore.ANY_VERSION));
             }
             Heartbeats heartbeats = new Heartbeats(store, layout);
             // A bookie that returns later must not report a rollback that has ended.
             return rollback(loop)
-                    .thenCompose(rollback ->
-                            rollback == Rollback.NONE ? loop.completed(List.<String>of()) : heartbeats.paths(loop))
+                    .thenCompose(rollback -> {
+                        if (rollback == Rollback.NONE) {
+                            return loop.completed(List.<String>of());
+                        }
+                        operations.addAll(recreationOfInstanceId());
+                        return heartbeats.paths(loop);
+                    })
                     .thenCompose(paths -> {
                         List<String> checked = reviewed.stream()
                                 .map(Versioned::value)
@@ -176,8 +186,8 @@ public final class RestoreReports {
                                 .toList();
                         paths.stream()
                                 .filter(path -> !checked.contains(path))
-                                .forEach(path -> deletions.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
-                        return writes.multi(deletions, parent, node -> node == null, loop);
+                                .forEach(path -> operations.add(new Op.Delete(path, MetaStore.ANY_VERSION)));
+                        return writes.multi(operations, parent, node -> node == null, loop);
                     });
         });
     }

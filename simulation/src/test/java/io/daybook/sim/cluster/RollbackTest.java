@@ -9,10 +9,12 @@ import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.HeartbeatRequests;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
+import io.daybook.ledger.metadata.repair.RepairLocks;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.sim.SimMetadata;
@@ -144,6 +146,45 @@ class RollbackTest {
         world.runFor(SETTLE);
 
         assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    @Test
+    void staysAvailableWhenANewerBookieIsSuspendedDuringTheRestore() {
+        ClusterBookie newer = startOnlyABookieThatIsNewerThanTheFiles();
+        assertThat(world.runUntil(
+                        () -> world.metadata().node(cluster.layout().ownRoot() + "/restored/" + newer.id()) != null,
+                        SETTLE))
+                .isTrue();
+        newer.node().pause(Duration.ofMinutes(5));
+        world.metadata().expireSession(newer.node().name());
+        cluster.bookies().stream()
+                .map(ClusterBookie::node)
+                .filter(node -> !node.alive())
+                .forEach(SimNode::restart);
+        world.runFor(SETTLE);
+        restore();
+
+        world.runFor(Duration.ofMinutes(6));
+
+        assertThat(rollback()).isEqualTo(Rollback.NONE);
+    }
+
+    @Test
+    void removesTheRepairLocksOfSessionsThatHaveSurvived() {
+        RepairLocks locks = new RepairLocks(editor.metaStore(), cluster.layout(), new BookieId("editor"));
+        LedgerId ledger = new LedgerId(0);
+        RepairLocks.Lock lock = Objects.requireNonNull(world.await(locks.take(ledger, editor.loop("main"))));
+        SimMetadata.Backup files = world.metadata().backup();
+        world.await(locks.release(lock, editor.loop("main")));
+        world.runFor(BackupRestore.FILES_AGE_MIN);
+        world.metadata().outage(true);
+        world.metadata().restore(files, node -> true);
+        world.metadata().outage(false);
+        world.runFor(SETTLE);
+
+        restore();
+
+        assertThat(world.await(locks.take(ledger, editor.loop("main")))).isNotNull();
     }
 
     @Test
@@ -280,6 +321,13 @@ class RollbackTest {
 
     @Test
     void isDetectedByABookieThatIsNewerThanTheFiles() {
+        startOnlyABookieThatIsNewerThanTheFiles();
+        world.runFor(SETTLE);
+
+        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+    }
+
+    private ClusterBookie startOnlyABookieThatIsNewerThanTheFiles() {
         SimMetadata.Backup files = world.metadata().backup();
         write(namespace, 5, 10);
         long lost = world.await(namespace.describe("s")).segments().get(1).ledger();
@@ -297,9 +345,7 @@ class RollbackTest {
         }
 
         newer.node().restart();
-        world.runFor(SETTLE);
-
-        assertThat(rollback()).isEqualTo(Rollback.DETECTED);
+        return newer;
     }
 
     @Test

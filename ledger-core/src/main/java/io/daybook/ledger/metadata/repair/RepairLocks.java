@@ -63,6 +63,11 @@ public final class RepairLocks {
      */
     public record Lock(LedgerId ledger, long session) {}
 
+    /** Returns the parent of all lock nodes. */
+    public static String directory(ClusterLayout layout) {
+        return new RepairPaths(layout).locks();
+    }
+
     /** Tries to acquire the lock of {@code ledger}. Completes with null if the lock is already held. */
     public Promise<@Nullable Lock> take(LedgerId ledger, Loop loop) {
         long session = store.sessionId();

@@ -62,8 +62,12 @@ final class RepairPaths {
                 && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
     }
 
+    String locks() {
+        return root + "/locks";
+    }
+
     String lock(LedgerId ledger) {
-        return root + "/locks/" + name(ledger);
+        return locks() + "/" + name(ledger);
     }
 
     String election() {
@@ -91,7 +95,7 @@ final class RepairPaths {
         return Async.on(
                 loop,
                 () -> writes.ensure(marks(), loop)
-                        .thenCompose(done -> writes.ensure(root + "/locks", loop))
+                        .thenCompose(done -> writes.ensure(locks(), loop))
                         .thenCompose(done -> writes.ensure(election(), loop))
                         .thenCompose(done -> writes.create(path, data, loop))
                         .thenAccept(outcome -> {
