@@ -330,22 +330,27 @@ final class LedgerRebuild {
 
     private Promise<Void> close(End end, List<Fragment> fragments, boolean closed) {
         SortedSet<BookieId> incomplete = holders.incomplete(fragments, replication, end.entry());
-        RepairMarks marks = new RepairMarks(store, store.cluster());
-        // The mark comes first, because a repeated run skips a closed ledger.
-        return (incomplete.isEmpty()
-                        ? loop.<Void>completed(null)
-                        : marks.prepare(loop)
-                                .thenCompose(done -> marks.add(
-                                        label.ledger(),
-                                        incomplete,
-                                        RepairReason.INCOMPLETE,
-                                        loop.clock().millis(),
-                                        loop))
-                                .thenRun(() -> {}))
+        // The first mark is for a repeated run, which skips a closed ledger. The second replaces it if a repair has
+        // removed it on the basis of the old metadata.
+        return mark(incomplete)
                 .thenCompose(done -> update(metadata -> closed
                         ? metadata.withFragments(fragments)
                         : metadata.withFragments(fragments)
-                                .withClosed(end.entry(), end.length(), CloseReason.RECOVERED)));
+                                .withClosed(end.entry(), end.length(), CloseReason.RECOVERED)))
+                .thenCompose(done -> mark(incomplete));
+    }
+
+    private Promise<Void> mark(SortedSet<BookieId> incomplete) {
+        RepairMarks marks = new RepairMarks(store, store.cluster());
+        return incomplete.isEmpty()
+                ? loop.completed(null)
+                : marks.prepare(loop)
+                        .thenCompose(done -> marks.renew(
+                                label.ledger(),
+                                incomplete,
+                                RepairReason.INCOMPLETE,
+                                loop.clock().millis(),
+                                loop));
     }
 
     /** Changes the ledger's metadata. Writes nothing if the node stays the same. */

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *       may still send adds here.
  * </ul>
  *
- * <p>If the scan fails it must be repeated, and existing marks stay. Within one metadata session, every read is at
- * least as recent as the initial listing. A new session does not guarantee that, so the scan restarts if the session
+ * <p>If the scan fails it must be repeated, and existing marks stay. On one metadata connection, every read is at
+ * least as recent as the initial listing. A new connection does not guarantee that, so the scan restarts if the connection
  * changes.
  *
  * <p>Thread safety: confined to one loop. Each ledger is marked on the loop that owns it.
@@ -48,7 +48,7 @@ public final class SuspectScan {
     private final Loop loop;
     private final Promise<Integer> result;
 
-    private long session;
+    private long connection;
     private boolean listing;
     private long[] ids = {};
     private int next;
@@ -75,7 +75,7 @@ public final class SuspectScan {
     }
 
     private void list() {
-        session = metadata.sessionId();
+        connection = metadata.connectionId();
         listing = true;
         Futures.whenDone(metadata.list(loop), loop, (found, failure) -> {
             if (found == null) {
@@ -107,7 +107,7 @@ public final class SuspectScan {
             });
         }
         if (inFlight == 0 && next == ids.length && !listing && !result.isDone()) {
-            if (metadata.sessionId() == session) {
+            if (metadata.connectionId() == connection) {
                 result.complete(marked);
             } else {
                 list();

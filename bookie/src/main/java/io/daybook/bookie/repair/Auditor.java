@@ -34,6 +34,9 @@ final class Auditor {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     private static final Duration RETRY_BACKOFF = Duration.ofSeconds(5);
 
+    private final MetaStore store;
+    private final long generation;
+    private final Runnable onRestored;
     private final BookieRegistry registry;
     private final RepairSettings settings;
     private final RepairConfig config;
@@ -49,7 +52,11 @@ final class Auditor {
     private Duration untilNextRound = INTERVAL;
     private boolean delayChecked;
 
-    Auditor(RepairAccess access, RepairConfig config) {
+    /** @param onRestored called once the metadata has been restored, which invalidates all that this auditor has cached */
+    Auditor(RepairAccess access, RepairConfig config, Runnable onRestored) {
+        this.store = access.store();
+        this.generation = store.generation();
+        this.onRestored = onRestored;
         RepairMarks marks = new RepairMarks(access.store(), access.store().cluster());
         this.registry = access.registry();
         this.settings = new RepairSettings(access.store(), access.store().cluster());
@@ -86,6 +93,10 @@ final class Auditor {
         untilNextRound = RETRY_BACKOFF;
         return settings.isEnabled(loop)
                 .thenCompose(on -> {
+                    if (store.generation() != generation && !rounds.isClosed()) {
+                        onRestored.run();
+                        return loop.completed(INTERVAL);
+                    }
                     patrol.setEnabled(on);
                     return on
                             ? settings.delay(config.lostAfter(), loop).thenCompose(this::audit)

@@ -14,6 +14,7 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.repair.AuditorElection;
 import io.daybook.ledger.metadata.repair.RepairMarks;
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -161,6 +162,13 @@ public final class AutoRecovery implements AutoCloseable {
             auditor.close();
         }
         metrics.auditor.set(leader ? 1 : 0);
-        auditor = leader ? new Auditor(opened, config) : null;
+        auditor = leader ? newAuditor(opened) : null;
+    }
+
+    private Auditor newAuditor(RepairAccess opened) {
+        return new Auditor(opened, config, () -> {
+            Objects.requireNonNull(auditor).close();
+            auditor = newAuditor(opened);
+        });
     }
 }

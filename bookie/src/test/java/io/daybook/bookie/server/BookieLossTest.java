@@ -282,7 +282,7 @@ final class BookieLossTest {
 
     /** A new session may be connected to a lagging ZooKeeper server. */
     @Test
-    void rereadsAllMetadataIfTheSessionChangesDuringTheScan() {
+    void rereadsAllMetadataIfTheConnectionChangesDuringTheScan() {
         ledger(1, OTHER);
         String path = cluster.root() + "/00/0000/L0001";
         Node before = world.await(admin.metaStore().get(path, admin.loop("admin")));
@@ -305,8 +305,8 @@ final class BookieLossTest {
             }
 
             @Override
-            public long sessionId() {
-                return changed ? super.sessionId() : super.sessionId() - 1;
+            public long connectionId() {
+                return changed ? super.connectionId() : super.connectionId() - 1;
             }
         };
 

@@ -41,7 +41,7 @@ public final class LedgerMetadataStore {
     private final LedgerIdGenerator ids;
     private final Entropy entropy;
     private final RepairHintStore hints;
-    private final long firstSession;
+    private final long firstConnection;
 
     public LedgerMetadataStore(MetaStore store, ClusterLayout layout, Entropy entropy) {
         this.store = store;
@@ -51,7 +51,7 @@ public final class LedgerMetadataStore {
         this.ids = new LedgerIdGenerator(store, layout);
         this.entropy = entropy;
         this.hints = new RepairHintStore(store, layout);
-        this.firstSession = store.sessionId();
+        this.firstConnection = store.connectionId();
     }
 
     /** See {@link MetaStore#generation}. */
@@ -117,12 +117,12 @@ public final class LedgerMetadataStore {
      * Replaces the metadata if its node still has {@code expectedVersion}.
      *
      * <p>After a restore from a backup, the version number is not enough: the node may have the same version but
-     * different content, or may belong to a different ledger with the same id. If the session has changed since this
+     * different content, or may belong to a different ledger with the same id. If the connection has changed since this
      * store was created, the current metadata is therefore read first, and {@code next} must be a valid successor of
      * that metadata. A different ledger with the same id is reported as {@link CasOutcome.Gone}.
      */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
-        Promise<CasOutcome> write = store.sessionId() == firstSession
+        Promise<CasOutcome> write = store.connectionId() == firstConnection
                 ? write(id, next, expectedVersion, loop)
                 : readLinearizable(id, loop).thenCompose(current -> {
                     if (current == null) {
@@ -213,12 +213,17 @@ public final class LedgerMetadataStore {
         return Async.on(loop, () -> translateFailure(id, loop, "read", tombstones.exists(id, loop)));
     }
 
-    /**
-     * Returns the id of the current session with the metadata store. Within one session, a read never returns older
-     * data than an earlier read. {@link #list} starts with a linearizable read.
-     */
+    /** Returns the id of the current session with the metadata store. */
     public long sessionId() {
         return store.sessionId();
+    }
+
+    /**
+     * Returns the {@link MetaStore#connectionId}. While it stays the same, a read never returns older
+     * data than an earlier read. {@link #list} starts with a linearizable read.
+     */
+    public long connectionId() {
+        return store.connectionId();
     }
 
     /**

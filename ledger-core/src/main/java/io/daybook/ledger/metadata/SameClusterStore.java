@@ -310,27 +310,39 @@ public final class SameClusterStore implements MetaStore {
                     if (!Objects.equals(id, cluster.instanceId())) {
                         throw id == null ? missingCluster() : differentCluster(id);
                     }
-                    return rollbackCheck == null
-                            ? loop.<@Nullable Node>completed(node)
-                            : rollbackCheck.isPending(loop).<@Nullable Node>thenApply(pending -> {
-                                if (pending) {
-                                    throw rolledBack();
-                                }
-                                return node;
-                            });
-                })
-                .thenApply(node -> {
-                    if (lastFailure != null) {
-                        lastFailure = null;
-                        LOG.info("the metadata of the cluster at {} is available again", uri);
-                    }
-                    if (node != null) {
-                        noteCreation(node.createdMillis());
-                    }
-                    Verification found = new Verification(session, connection, changes, asked);
-                    verification = found;
-                    return found;
+                    return isCurrent(node, asked, loop)
+                            .thenCompose(current -> current && store.connectionId() == connection
+                                    ? loop.completed(
+                                            onVerified(node, new Verification(session, connection, changes, asked)))
+                                    : verify(session, loop));
                 });
+    }
+
+    /** Fails during a rollback. Completes with false if one has ended since {@code id} was read, which creates that node again. */
+    private Promise<Boolean> isCurrent(@Nullable Node id, MetaStore asked, Loop loop) {
+        if (rollbackCheck == null) {
+            return loop.completed(true);
+        }
+        return rollbackCheck.isPending(loop).thenCompose(pending -> {
+            if (pending) {
+                throw rolledBack();
+            }
+            return asked.get(idPath, loop)
+                    .thenApply(
+                            latest -> id == null || (latest != null && latest.createdMillis() == id.createdMillis()));
+        });
+    }
+
+    private Verification onVerified(@Nullable Node id, Verification found) {
+        if (lastFailure != null) {
+            lastFailure = null;
+            LOG.info("the metadata of the cluster at {} is available again", uri);
+        }
+        if (id != null) {
+            noteCreation(id.createdMillis());
+        }
+        verification = found;
+        return found;
     }
 
     private synchronized void noteCreation(long createdMillis) {

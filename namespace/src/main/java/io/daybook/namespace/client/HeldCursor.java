@@ -55,6 +55,7 @@ final class HeldCursor implements StreamCursor {
     private CursorNodes.Version version;
     private long writtenNanos;
     private boolean versionInDoubt;
+    private long versionGeneration;
     private boolean holderCheckFailed;
     private Loop.@Nullable Timer heartbeat;
 
@@ -85,6 +86,7 @@ final class HeldCursor implements StreamCursor {
             Loop loop) {
         this.tail = tail;
         this.nodes = nodes;
+        this.versionGeneration = nodes.generation();
         this.stream = stream;
         this.name = name;
         this.loop = loop;
@@ -266,7 +268,11 @@ final class HeldCursor implements StreamCursor {
         // again, its node can reach the version that this object expects, and compare-and-set would succeed. The watch
         // reports the deletion, but not while this process is paused or disconnected. So if the lease has expired, read
         // the node before writing it.
-        boolean readFirst = versionInDoubt || loop.clock().nanos() - writtenNanos >= leaseNanos;
+        long generation = nodes.generation();
+        boolean readFirst = versionInDoubt
+                || generation != versionGeneration
+                || loop.clock().nanos() - writtenNanos >= leaseNanos;
+        versionGeneration = generation;
         versionInDoubt = true;
         if (!readFirst) {
             return nodes.replace(stream, name, next, version, loop);

@@ -38,6 +38,11 @@ public final class CursorNodes {
     /** The content and the version of a cursor's node. */
     public record Stored(CursorRecord value, Version version) {}
 
+    /** Returns the {@link MetaStore#generation}. A {@link Version} is valid only in the generation in which it was obtained. */
+    public long generation() {
+        return store.generation();
+    }
+
     /** Reads a cursor; completes with null if it does not exist. */
     public Promise<@Nullable Stored> read(StreamId stream, StreamName name, Loop loop) {
         // The parent is read first. If that read is stale, a write fails and the caller reads again.

@@ -53,7 +53,7 @@ public final class StreamNodes implements StreamMetadataStore {
 
     /**
      * Identifies the content of a page. A page never changes, but its path can be reused after a restore of the
-     * metadata store, so a page is cached only for the session that read it.
+     * metadata store, so a page is cached only for the {@link #sessionId} in which it was read.
      */
     private record PageKey(String path, long session) {}
 
@@ -215,6 +215,9 @@ public final class StreamNodes implements StreamMetadataStore {
             List<Integer> numbers = StreamMetadataFormat.pages(stored);
             return Async.map(loop, numbers, 1, n -> readPage(layout.page(stream, n), loop))
                     .thenCompose(found -> {
+                        if (base != versionBase()) {
+                            return decode(stream, read, NO_VERSION, loop);
+                        }
                         int missing = found.indexOf(null);
                         if (missing < 0) {
                             return loop.completed(
@@ -233,7 +236,7 @@ public final class StreamNodes implements StreamMetadataStore {
 
     /** Completes with the page, or with null if it does not exist. */
     private Promise<@Nullable SegmentPage> readPage(String path, Loop loop) {
-        PageKey key = new PageKey(path, store.sessionId());
+        PageKey key = new PageKey(path, sessionId());
         SegmentPage cached = pages.getIfPresent(key);
         if (cached != null) {
             return loop.completed(cached);

@@ -268,11 +268,12 @@ public final class Janitor implements AutoCloseable {
                 : loop.completed(null);
     }
 
-    /** A round purges only in its own session, because a restore from a backup can bring back what it has deleted so far. */
+    /** A round purges only on its own connection, because a restore from a backup can bring back what it has deleted so far. */
     private Promise<Void> runRound() {
         long session = streams.sessionId();
+        long connection = store.connectionId();
         MetaStore pinned = store.inSession(store.sessionId());
-        BooleanSupplier wanted = () -> isOpen() && streams.sessionId() == session;
+        BooleanSupplier wanted = () -> isOpen() && streams.sessionId() == session && store.connectionId() == connection;
         return children(layout.trashDirectory())
                 .thenCompose(deleted -> deleted.isEmpty()
                         ? loop.<Void>completed(null)

@@ -9,8 +9,13 @@ import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerOptions;
+import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.metadata.HeartbeatRequests;
+import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
@@ -21,17 +26,22 @@ import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -176,15 +186,84 @@ class RollbackTest {
         RepairLocks.Lock lock = Objects.requireNonNull(world.await(locks.take(ledger, editor.loop("main"))));
         SimMetadata.Backup files = world.metadata().backup();
         world.await(locks.release(lock, editor.loop("main")));
-        world.runFor(BackupRestore.FILES_AGE_MIN);
-        world.metadata().outage(true);
-        world.metadata().restore(files, node -> true);
-        world.metadata().outage(false);
-        world.runFor(SETTLE);
+        rollBackKeepingSessions(files);
 
         restore();
 
         assertThat(world.await(locks.take(ledger, editor.loop("main")))).isNotNull();
+    }
+
+    @Test
+    void ignoresThePagesThatASurvivingSessionHasCached() {
+        SimMetadata.Backup files = world.metadata().backup();
+        int tail = 5 + 3 * cluster.namespaceConfig().recordSegmentsMax();
+        for (int offset = 5; offset < tail; offset++) {
+            write(namespace, offset, offset + 1);
+        }
+        world.await(namespace.describe("s"));
+        // Without its first ledgers, the restored stream has other segments in the same pages.
+        world.await(namespace.open("s").thenCompose(opened -> opened.truncate(StartPosition.offset(8))));
+        world.runFor(Duration.ofMinutes(30));
+        rollBackKeepingSessions(files);
+
+        restore();
+        Namespace other = connect("other");
+        write(other, tail, tail + 1);
+
+        assertThat(world.await(namespace.describe("s")).segments())
+                .isEqualTo(world.await(other.describe("s")).segments());
+    }
+
+    @Test
+    void takesACursorFromAHolderWhoseSessionHasSurvived() {
+        StreamCursor cursor =
+                world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT.withLease(Duration.ofHours(1))));
+        SimMetadata.Backup files = world.metadata().backup();
+        world.await(cursor.commit(3));
+        rollBackKeepingSessions(files);
+        restore();
+        world.await(namespace.describe("s"));
+
+        assertThatThrownBy(() -> world.await(cursor.commit(4))).isInstanceOf(StreamException.CursorFenced.class);
+    }
+
+    @Test
+    void checksAllCopiesAgainIfTheAuditorHasSurvived() {
+        LedgerWriter writer = world.await(world.await(cluster.connect(cluster.newNode("writer")))
+                .ledgers()
+                .create(LedgerOptions.DEFAULT));
+        world.await(writer.append(new byte[1]));
+        LedgerMetadata complete = world.await(writer.close());
+        List<BookieId> ensemble = new ArrayList<>(complete.lastFragment().bookies());
+        ensemble.set(
+                0,
+                cluster.bookies().stream()
+                        .map(ClusterBookie::id)
+                        .filter(id -> !ensemble.contains(id))
+                        .findFirst()
+                        .orElseThrow());
+        store(writer.ledger(), complete.withFragments(List.of(new Fragment(0, ensemble))));
+        SimMetadata.Backup files = world.metadata().backup();
+        store(writer.ledger(), complete);
+        // The auditor finds the ledger complete.
+        world.runFor(Duration.ofMinutes(65));
+        rollBackKeepingSessions(files);
+
+        restore();
+        world.runFor(Duration.ofMinutes(10));
+
+        assertThat(Objects.requireNonNull(cluster.ledgers().get(writer.ledger().value()))
+                        .lastFragment()
+                        .bookies())
+                .allSatisfy(bookie -> assertThat(cluster.bookie(bookie)
+                                .flushedEntries(writer.ledger().value()))
+                        .containsExactly(0));
+    }
+
+    private void store(LedgerId ledger, LedgerMetadata metadata) {
+        String path = cluster.layout().root() + cluster.layout().tree().path(ledger);
+        world.await(editor.metaStore()
+                .cas(path, LedgerMetadataFormat.encode(metadata), MetaStore.ANY_VERSION, editor.loop("main")));
     }
 
     @Test
@@ -399,6 +478,14 @@ class RollbackTest {
         world.metadata().restore(files);
         beforeStart.run();
         world.metadata().outage(false);
+    }
+
+    private void rollBackKeepingSessions(SimMetadata.Backup files) {
+        world.runFor(BackupRestore.FILES_AGE_MIN);
+        world.metadata().outage(true);
+        world.metadata().restore(files, node -> true);
+        world.metadata().outage(false);
+        world.runFor(SETTLE);
     }
 
     private Findings restore() {
