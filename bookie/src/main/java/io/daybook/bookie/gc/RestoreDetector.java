@@ -12,6 +12,7 @@ import io.daybook.ledger.metadata.LedgerIdGenerator;
 import io.daybook.ledger.metadata.RestoreReport.Reason;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Versioned;
+import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,11 +57,16 @@ final class RestoreDetector {
     private boolean detected;
     private boolean identityVerified;
 
+    /** The connection that was current when the last heartbeat was built. */
+    private @Nullable Connection lastConnection;
+
     /**
      * The highest ledger id that the second-to-last heartbeat contained. The last heartbeat cannot show which ledgers
      * the metadata covers, because it may have been sent before a restore and applied after the restore.
      */
     private long previousHighestLedgerId = Long.MAX_VALUE;
+
+    private record Connection(long id, long firstUsedNanos) {}
 
     RestoreDetector(
             Identity identity,
@@ -215,15 +221,26 @@ final class RestoreDetector {
                 // Count the ids that handleRestore() skipped as used. After another restore, the id generator then
                 // advances past them again.
                 Math.max(Math.max(guard.highestLedger(), firstFreeId), before == null ? -1 : before.highestLedger()));
-        return heartbeats.write(identity.bookie(), next, stored, loop).thenApply(node -> {
-            lastWrittenNode = node;
-            if (node != null) {
-                previousHighestLedgerId = before == null ? -1 : before.highestLedger();
-                lastHeartbeat = next;
-                guard.noteLedger(next.highestLedger());
-            }
-            return node != null;
-        });
+        return heartbeats
+                .write(identity.bookie(), next, connectionAge(), stored, loop)
+                .thenApply(node -> {
+                    lastWrittenNode = node;
+                    if (node != null) {
+                        previousHighestLedgerId = before == null ? -1 : before.highestLedger();
+                        lastHeartbeat = next;
+                        guard.noteLedger(next.highestLedger());
+                    }
+                    return node != null;
+                });
+    }
+
+    private Duration connectionAge() {
+        long now = loop.clock().nanos();
+        long id = context.store().connectionId();
+        if (lastConnection == null || lastConnection.id() != id) {
+            lastConnection = new Connection(id, now);
+        }
+        return Duration.ofNanos(now - lastConnection.firstUsedNanos());
     }
 
     private LedgerIdGenerator generator() {

@@ -19,11 +19,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks the registered bookies for {@link Heartbeats}, and waits for them. A bookie that has responded has compared the metadata with its disks, so
- * it has already reported a restore and advanced the ledger ids. This depends on no clock.
+ * it has already reported a restore and advanced the ledger ids. This depends on no wall clock.
  *
  * <p>A response consists of two heartbeats, because the first may have been sent before a restore and applied after it.
  *
- * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with {@link MetaException}.
+ * <p>A rollback breaks all connections. If a bookie responds on a connection that is 30 s old, the others have had that long to report one, and the wait ends. A crashed
+ * bookie therefore delays clients only while all connections are new.
+ *
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with {@link MetaException} or {@link MalformedMetadataException}.
  */
 public final class HeartbeatRequests {
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatRequests.class);
@@ -31,7 +34,7 @@ public final class HeartbeatRequests {
     /** Longer than the interval between the heartbeats of an idle bookie that ignores requests. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(8);
 
-    /** The limit for {@link #awaitCheck}. A bookie that cannot reach the store usually loses its registration earlier. */
+    /** How long a bookie may take to check the metadata. A bookie that cannot reach the store usually loses its registration earlier. */
     private static final Duration CHECK_WAIT_MAX = Duration.ofSeconds(30);
 
     private static final Duration REQUEST_INTERVAL = Duration.ofSeconds(3);
@@ -66,7 +69,7 @@ public final class HeartbeatRequests {
                         round -> round.isComplete() || round.silent().isEmpty(),
                         loop)
                 .thenCompose(round -> {
-                    if (!round.isComplete() && !round.silent().isEmpty()) {
+                    if (!round.settledEarlier && !round.silent().isEmpty()) {
                         onTimeout(round);
                     }
                     return round.responded.isEmpty() ? isCheckedWithoutResponse(loop) : loop.completed(true);
@@ -74,8 +77,8 @@ public final class HeartbeatRequests {
     }
 
     private static void onTimeout(Round round) {
-        String problem = "bookies %s are registered, but have not written a heartbeat for %d s"
-                .formatted(round.silent(), CHECK_WAIT_MAX.toSeconds());
+        String problem =
+                "bookies %s are registered, but have not written a heartbeat on request".formatted(round.silent());
         if (round.responded.isEmpty()) {
             throw new MetaException(
                     Kind.UNAVAILABLE,
@@ -99,12 +102,16 @@ public final class HeartbeatRequests {
 
     /**
      * Waits until the bookies have had the chance to advance the ledger ids, but at most for {@link #WAIT_MAX}. That includes bookies which lose
-     * their registration, because they may be restarting.
+     * their registration, because they may be restarting. One of several may be missing even while all connections are new, so that its crash delays no ledger. Bookies usually detect a reused id.
      *
      * @param earlierReleases whether to also wait for bookies that ignore requests, which takes seconds
      */
     Promise<Void> awaitAdvance(boolean earlierReleases, Loop loop) {
-        return send(bookie -> earlierReleases || takesRequests(bookie), WAIT_MAX, Round::isComplete, loop)
+        return send(
+                        bookie -> earlierReleases || takesRequests(bookie),
+                        WAIT_MAX,
+                        round -> round.isComplete() || round.lacksOnlyOneOfSeveral(),
+                        loop)
                 .thenRun(() -> {});
     }
 
@@ -136,10 +143,7 @@ public final class HeartbeatRequests {
             this.before = before;
         }
 
-        boolean hasResponded(@Nullable Node now) {
-            if (now == null) {
-                return false;
-            }
+        boolean hasResponded(Node now) {
             int firstVersion = before == null || before.createdMillis() != now.createdMillis() ? -1 : before.version();
             return now.version() - firstVersion >= (takesRequests(bookie) ? 2 : 1);
         }
@@ -155,6 +159,12 @@ public final class HeartbeatRequests {
         private final Loop loop;
         private final Promise<Void> done;
         private @Nullable Deadline nextRequest;
+
+        /** When the oldest connection on which a bookie has responded is {@link #CHECK_WAIT_MAX} old. */
+        private @Nullable Deadline settled;
+
+        /** Whether a connection was already that old, so that nobody had to wait for the other bookies. */
+        private boolean settledEarlier;
 
         Round(Deadline deadline, Predicate<Round> isDone, Loop loop) {
             this.deadline = deadline;
@@ -179,12 +189,13 @@ public final class HeartbeatRequests {
                     .toList();
         }
 
-        /**
-         * If the restored files are only seconds old, only the ack quorum of a new ledger knows of the restore, usually two bookies. Therefore only one bookie may be missing.
-         * A single response is not enough, because that bookie may have lost its disks.
-         */
+        /** Any single bookie may be the only one that knows of a rollback, so a majority is not enough. */
         boolean isComplete() {
-            return awaited.isEmpty() || (awaited.size() == 1 && responded.size() > 1);
+            return awaited.isEmpty() || (settled != null && settled.expired(loop.clock()));
+        }
+
+        boolean lacksOnlyOneOfSeveral() {
+            return awaited.size() == 1 && responded.size() > 1;
         }
 
         /** The store may have been restored while this client was disconnected. */
@@ -223,12 +234,21 @@ public final class HeartbeatRequests {
             });
         }
 
+        private void noteConnection(Duration age) {
+            Duration left = CHECK_WAIT_MAX.minus(age);
+            settledEarlier |= left.isNegative();
+            if (settled == null || left.toNanos() < settled.remainingNanos(loop.clock())) {
+                settled = Deadline.after(loop.clock(), left);
+            }
+        }
+
         private Promise<Void> poll(Awaited each, boolean overdue) {
             BookieId id = each.bookie.id();
             return store.get(heartbeats.path(id), loop).thenCompose(node -> {
-                if (each.hasResponded(node)) {
+                if (node != null && each.hasResponded(node)) {
                     awaited.remove(each);
                     responded.add(each.bookie);
+                    noteConnection(heartbeats.connected(id, node));
                     return loop.completed(null);
                 }
                 return overdue

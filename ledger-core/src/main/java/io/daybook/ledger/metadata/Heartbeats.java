@@ -5,6 +5,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ public final class Heartbeats {
     private static final String LINEAGE = "lineage";
     private static final String SEQUENCE = "sequence";
     private static final String HIGHEST_LEDGER = "highest-ledger";
+    private static final String CONNECTED_MS = "connected-ms";
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -61,11 +63,20 @@ public final class Heartbeats {
     /**
      * Replaces {@code last} by compare-and-set, or creates the node if {@code last} is null. Completes with null if the
      * node was changed, created or deleted by another process.
+     *
+     * @param connected a lower bound of the age of the bookie's connection to the store
      */
     public Promise<@Nullable Versioned<Heartbeat>> write(
-            BookieId bookie, Heartbeat next, @Nullable Versioned<Heartbeat> last, Loop loop) {
-        byte[] data = NodeFields.encode(
-                Map.of(LINEAGE, next.lineage(), SEQUENCE, next.sequence(), HIGHEST_LEDGER, next.highestLedger()));
+            BookieId bookie, Heartbeat next, Duration connected, @Nullable Versioned<Heartbeat> last, Loop loop) {
+        byte[] data = NodeFields.encode(Map.of(
+                LINEAGE,
+                next.lineage(),
+                SEQUENCE,
+                next.sequence(),
+                HIGHEST_LEDGER,
+                next.highestLedger(),
+                CONNECTED_MS,
+                connected.toMillis()));
         Promise<WriteOutcome> write = last != null
                 ? writes.cas(path(bookie), data, last.version(), loop)
                 : writes.createWithParents(path(bookie), data, loop);
@@ -88,6 +99,14 @@ public final class Heartbeats {
                 .thenApply(names -> names == null
                         ? List.of()
                         : names.stream().map(name -> parent + "/" + name).toList());
+    }
+
+    /** Returns for how long the writer of a heartbeat had been connected, or zero if its release does not record that. */
+    Duration connected(BookieId bookie, MetaStore.Node heartbeat) {
+        Map<String, String> fields = NodeFields.parse(heartbeat.data());
+        return fields != null && fields.containsKey(CONNECTED_MS)
+                ? Duration.ofMillis(NodeFields.number(path(bookie), fields, CONNECTED_MS))
+                : Duration.ZERO;
     }
 
     String path(BookieId bookie) {

@@ -213,11 +213,6 @@ public final class LedgerMetadataStore {
         return Async.on(loop, () -> translateFailure(id, loop, "read", tombstones.exists(id, loop)));
     }
 
-    /** Returns the id of the current session with the metadata store. */
-    public long sessionId() {
-        return store.sessionId();
-    }
-
     /**
      * Returns the {@link MetaStore#connectionId}. While it stays the same, a read never returns older
      * data than an earlier read. {@link #list} starts with a linearizable read.

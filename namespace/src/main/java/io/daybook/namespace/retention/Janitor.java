@@ -268,7 +268,7 @@ public final class Janitor implements AutoCloseable {
                 : loop.completed(null);
     }
 
-    /** A round purges only on its own connection, because a restore from a backup can bring back what it has deleted so far. */
+    /** A round finishes a purge only on its own connection, because a restore can bring back what it has deleted so far. */
     private Promise<Void> runRound() {
         long session = streams.sessionId();
         long connection = store.connectionId();
@@ -281,7 +281,7 @@ public final class Janitor implements AutoCloseable {
                                 () -> forEachStream(
                                         deleted,
                                         "purge",
-                                        stream -> purge(stream, pinned),
+                                        stream -> purge(stream, pinned, wanted),
                                         PURGE_PARALLELISM,
                                         pacer,
                                         wanted),
@@ -355,10 +355,14 @@ public final class Janitor implements AutoCloseable {
     }
 
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
-    private Promise<Void> purge(StreamId stream, MetaStore pinned) {
+    private Promise<Void> purge(StreamId stream, MetaStore pinned, BooleanSupplier wanted) {
         return store.get(layout.trash(stream), loop)
                 .thenCompose(node -> node == null ? loop.completed(false) : purgeLedgers(stream, node))
-                .thenCompose(purged -> purged ? deleteMetadata(stream, pinned) : loop.completed(null));
+                .thenCompose(purged -> purged
+                        ? deleteMetadata(stream, pinned)
+                                .thenCompose(done ->
+                                        wanted.getAsBoolean() ? deleteTrashNode(stream, pinned) : loop.completed(null))
+                        : loop.completed(null));
     }
 
     /** Finishes the deletion of the stream's topic, which may have been interrupted, and then purges its ledgers. */
@@ -386,21 +390,21 @@ public final class Janitor implements AutoCloseable {
         }
     }
 
-    /**
-     * Deletes the cursors and the metadata of a stream. The trash node is deleted last, so that the next round resumes
-     * an interrupted purge.
-     */
+    /** Deletes the cursors and the metadata of a stream. */
     private Promise<Void> deleteMetadata(StreamId stream, MetaStore pinned) {
         String cursors = layout.cursors(stream);
         return children(cursors)
                 .thenCompose(names -> Async.forEach(
                         loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor), pinned)))
                 .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors), pinned))
-                .thenCompose(done -> deleteWithPages(stream, pinned))
-                .thenCompose(done -> ignoreMissingNode(pinned.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
-                        .thenRun(() -> Deletions.LOG.info(
-                                "purged the metadata and cursors of a deleted stream from the trash stream={}",
-                                stream))));
+                .thenCompose(done -> deleteWithPages(stream, pinned));
+    }
+
+    /** Ends a purge. Until then, the next round resumes it. */
+    private Promise<Void> deleteTrashNode(StreamId stream, MetaStore pinned) {
+        return ignoreMissingNode(pinned.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
+                .thenRun(() -> Deletions.LOG.info(
+                        "purged the metadata and cursors of a deleted stream from the trash stream={}", stream)));
     }
 
     private Promise<Void> auditOrphans() {

@@ -29,11 +29,14 @@ import org.jspecify.annotations.Nullable;
  * appending throughout, and no acknowledgement is forgotten.
  */
 final class BackupRestore {
-    /** A bookie detects a rollback only if it has written a heartbeat since the files were copied. */
+    /** After this time, every running bookie has written a heartbeat that the files lack. With younger files, the proxies are stopped. */
     static final Duration FILES_AGE_MIN = Duration.ofSeconds(6);
 
     /** The longest time for which ZooKeeper is down while its files are replaced. */
     private static final Duration FILES_OUTAGE_MAX = Duration.ofSeconds(20);
+
+    /** Longer than any downtime of a server that {@link ClusterFaults} has stopped. */
+    private static final Duration RESTART_TIME = Duration.ofSeconds(61);
 
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int RUNS_MAX = 6;
@@ -45,6 +48,7 @@ final class BackupRestore {
     private final RestoreTool tool;
     private final byte[] file;
     private final SimMetadata.@Nullable Backup zooKeeperFiles;
+    private final long takenNanos;
     private final Map<StreamId, Long> heads = new HashMap<>();
     private Map<BookieId, Long> incarnations = Map.of();
     private int runs;
@@ -57,6 +61,7 @@ final class BackupRestore {
         this.tool = new RestoreTool(cluster);
         this.zooKeeperFiles = inPlace ? world.metadata().backup() : null;
         this.file = inPlace ? new byte[0] : tool.backUp();
+        this.takenNanos = world.now();
     }
 
     /** Returns the heads of the streams when the metadata was lost. */
@@ -66,9 +71,6 @@ final class BackupRestore {
 
     /** Replaces the metadata store with an empty one, and loads the backup after a while. */
     void loseAndLoad(Duration outage) {
-        if (zooKeeperFiles != null) {
-            world.runFor(FILES_AGE_MIN);
-        }
         world.metadata().outage(true);
         catalog.streams()
                 .values()
@@ -77,6 +79,10 @@ final class BackupRestore {
                         Objects.requireNonNull(cluster.stored(stream)).getHead()));
         Catalog.NAMES.forEach(catalog::beginChange);
         world.tolerate(BackupRestore::isRejectedChange);
+        if (zooKeeperFiles != null && world.now() - takenNanos < FILES_AGE_MIN.toNanos()) {
+            restoreWithoutProxies(zooKeeperFiles, outage);
+            return;
+        }
         if (zooKeeperFiles != null) {
             restoreInPlace(zooKeeperFiles, outage);
             return;
@@ -110,6 +116,17 @@ final class BackupRestore {
         // Only a bookie that still has its disks can detect the restore.
         tool.holdInPlace(cluster.bookies().stream()
                 .allMatch(bookie -> bookie.isRetired() || !bookie.node().alive()));
+    }
+
+    /** The bookies may have no evidence of this rollback, so the operator stops the proxies until the streams are held. */
+    private void restoreWithoutProxies(SimMetadata.Backup files, Duration untilCommand) {
+        world.runFor(RESTART_TIME);
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+        world.metadata().restore(files);
+        world.metadata().outage(false);
+        world.runFor(untilCommand);
+        tool.holdInPlace(true);
+        cluster.proxies().forEach(proxy -> proxy.node().restart());
     }
 
     /** Runs the command once, and names the bookies that were drained. */

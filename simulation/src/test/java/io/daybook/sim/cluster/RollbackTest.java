@@ -14,6 +14,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.HeartbeatRequests;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.RestoreReports;
@@ -94,6 +95,11 @@ class RollbackTest {
         world.runFor(Duration.ofMinutes(2));
         SimMetadata.Backup files = world.metadata().backup();
         write(namespace, 5, 10);
+        checkWritersWaitForTheBookiesOfTheLostSegment(files, newClient, sessionsSurvive);
+    }
+
+    private void checkWritersWaitForTheBookiesOfTheLostSegment(
+            SimMetadata.Backup files, boolean newClient, boolean sessionsSurvive) {
         long lost = world.await(namespace.describe("s")).segments().get(1).ledger();
         List<BookieId> witnesses = Objects.requireNonNull(cluster.ledgers().get(lost))
                 .lastFragment()
@@ -116,14 +122,43 @@ class RollbackTest {
         assertThat(rollback()).isEqualTo(Rollback.DETECTED);
     }
 
-    @Test
-    void connectsWithoutWaitingForIdleBookiesOrOneThatHasCrashed() {
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void rejectsWritersIfOnlyOneBookieKnowsOfTheRollback(boolean newClient, boolean sessionsSurvive) {
+        world.await(namespace
+                .open("s")
+                .thenCompose(opened -> opened.configure(config -> config.withReplication(new Replication(1, 1, 1)))));
         world.runFor(Duration.ofMinutes(2));
-        cluster.bookies().get(0).node().kill();
+        SimMetadata.Backup files = world.metadata().backup();
+        write(namespace, 5, 10);
+        checkWritersWaitForTheBookiesOfTheLostSegment(files, newClient, sessionsSurvive);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void connectsWithoutWaitingForIdleOrCrashedBookies(int crashed) {
+        world.runFor(Duration.ofMinutes(2));
+        cluster.bookies().subList(0, crashed).forEach(bookie -> bookie.node().kill());
 
         CompletableFuture<SimCluster.Client> client = cluster.connect(cluster.newNode("new"));
         world.runFor(Duration.ofSeconds(1));
 
+        assertThat(client).isCompleted();
+    }
+
+    @Test
+    void connectsAfterAnOutageOnceACrashedBookieHasLostItsRegistration() {
+        world.runFor(Duration.ofMinutes(2));
+        world.metadata().outage(true);
+        world.runFor(Duration.ofSeconds(4));
+        cluster.bookies().get(0).node().kill();
+        world.metadata().outage(false);
+
+        CompletableFuture<SimCluster.Client> client = cluster.connect(cluster.newNode("new"));
+        world.runFor(Duration.ofSeconds(2));
+        assertThat(client).isNotDone();
+
+        world.runFor(world.metadata().sessionTimeout());
         assertThat(client).isCompleted();
     }
 
