@@ -37,9 +37,10 @@ public final class RequestCosts {
 
     /** @param preparation runs before each request, with the same number, and is not counted */
     public void assertAtMost(int limit, String name, Request preparation, Request request) throws Exception {
-        Awaiting.until(
+        Awaiting.value(
                 "%s costs at most %d metadata operations".formatted(name, limit),
-                () -> sample(preparation, request) <= (long) limit * REQUESTS_PER_SAMPLE);
+                () -> (double) sample(preparation, request) / REQUESTS_PER_SAMPLE,
+                cost -> cost <= limit);
     }
 
     private long sample(Request preparation, Request request) throws Exception {

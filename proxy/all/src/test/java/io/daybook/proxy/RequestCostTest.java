@@ -17,6 +17,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -28,10 +30,11 @@ class RequestCostTest {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final RunningProxies proxies = new RunningProxies();
-    private final String owner = proxies.start(ProxyConfig.DEFAULT);
-    private final String other = proxies.start(ProxyConfig.DEFAULT);
-    private final RequestCosts costs = new RequestCosts(
-            () -> proxies.metric(owner, RequestCosts.METRIC) + proxies.metric(other, RequestCosts.METRIC));
+    private final String first = proxies.start(ProxyConfig.DEFAULT);
+    private final List<String> urls = new ArrayList<>(List.of(first));
+    private final RequestCosts costs = new RequestCosts(() -> urls.stream()
+            .mapToLong(url -> proxies.metric(url, RequestCosts.METRIC))
+            .sum());
 
     @AfterEach
     void stop() throws Exception {
@@ -41,10 +44,15 @@ class RequestCostTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
     void costsTheSameAtAnySize(int size) throws Exception {
-        try (Daybook daybook = Daybook.connect(owner.replace("http://", "daybook://"))) {
+        try (Daybook daybook = Daybook.connect(first.replace("http://", "daybook://"))) {
             populate(daybook.async(), size);
-            measureHttpRecords("HTTP", owner);
-            measureHttpRecords("HTTP at another proxy:", other);
+            // The second proxy starts after the takeovers, which could otherwise fence it.
+            urls.add(proxies.start(ProxyConfig.DEFAULT));
+            // Either proxy may own the stream by now.
+            for (String url : urls) {
+                measureHttpRecords("HTTP at " + url + ":", url);
+                measureHttpCursors("HTTP at " + url + ":", url);
+            }
             measureHttpAdministration();
             measureGrpc(daybook.async());
         }
@@ -52,15 +60,15 @@ class RequestCostTest {
 
     /** Creates other streams with a client each, and gives the stream "orders" cursors and segments. */
     private void populate(Namespace namespace, int size) throws Exception {
-        send("PUT", owner, "orders", "");
-        send("POST", owner, "orders/records", "first");
+        send("PUT", first, "orders", "");
+        send("POST", first, "orders/records", "first");
         for (int i = 0; i < 1 + size / 10; i++) {
             // Each takeover ends a segment.
             StreamWriter writer =
                     namespace.openWriter("orders", WriterOptions.takingOver()).join();
             writer.append(LogRecord.of("old")).join();
             writer.close().join();
-            send("PUT", owner, "orders/cursors/other-" + i, "{\"offset\":0}");
+            send("PUT", first, "orders/cursors/other-" + i, "{\"offset\":0}");
         }
         CompletableFuture.allOf(IntStream.range(0, size)
                         .mapToObj(i -> namespace
@@ -80,24 +88,28 @@ class RequestCostTest {
         costs.assertFree(prefix + " long poll", i -> send("GET", url, "orders/records?from=tail&wait=1", ""));
     }
 
-    private void measureHttpAdministration() throws Exception {
-        costs.assertAtMost(6, "HTTP describe", i -> send("GET", owner, "orders", ""));
+    private void measureHttpCursors(String prefix, String url) throws Exception {
+        // A commit costs 15. A proxy that does not own the stream needs 5 more to check the tail, for every second one.
         costs.assertAtMost(
-                15,
-                "HTTP commit",
-                i -> send("PUT", owner, "orders/cursors/c", "{\"offset\":" + (1 + i % 2) + ",\"rewind\":true}"));
-        costs.assertAtMost(2, "HTTP read at cursor", i -> send("GET", owner, "orders/records?cursor=c&limit=1", ""));
-        costs.assertAtMost(10, "HTTP truncate", i -> send("POST", owner, "orders:truncate", "{\"before\":1}"));
-        Request create = i -> send("PUT", owner, "new-" + i, "");
+                18,
+                prefix + " commit",
+                i -> send("PUT", url, "orders/cursors/c", "{\"offset\":" + (1 + i % 2) + ",\"rewind\":true}"));
+        costs.assertAtMost(2, prefix + " read at cursor", i -> send("GET", url, "orders/records?cursor=c&limit=1", ""));
+    }
+
+    private void measureHttpAdministration() throws Exception {
+        costs.assertAtMost(6, "HTTP describe", i -> send("GET", first, "orders", ""));
+        costs.assertAtMost(10, "HTTP truncate", i -> send("POST", first, "orders:truncate", "{\"before\":1}"));
+        Request create = i -> send("PUT", first, "new-" + i, "");
         costs.assertAtMost(10, "HTTP create", create);
         costs.assertAtMost(
-                8, "HTTP configure", create, i -> send("PATCH", owner, "new-" + i, "{\"retentionAge\":\"1d\"}"));
+                8, "HTTP configure", create, i -> send("PATCH", first, "new-" + i, "{\"retentionAge\":\"1d\"}"));
         costs.assertAtMost(
                 7,
                 "HTTP rename",
                 create,
-                i -> send("POST", owner, "new-" + i + ":rename", "{\"name\":\"next-" + i + "\"}"));
-        costs.assertAtMost(5, "HTTP delete", create, i -> send("DELETE", owner, "new-" + i, ""));
+                i -> send("POST", first, "new-" + i + ":rename", "{\"name\":\"next-" + i + "\"}"));
+        costs.assertAtMost(5, "HTTP delete", create, i -> send("DELETE", first, "new-" + i, ""));
     }
 
     private void measureGrpc(Namespace namespace) throws Exception {
