@@ -12,8 +12,8 @@ public final class RequestCosts {
     /** The metric that counts the metadata operations of a process. */
     public static final String METRIC = "daybook.metadata.seconds";
 
-    // Operations that a request leaves running fall into the next request of the sample.
-    private static final int REQUESTS_PER_SAMPLE = 4;
+    /** Operations that a request leaves running fall into the next request of the sample. */
+    public static final int REQUESTS_PER_SAMPLE = 4;
 
     private final LongSupplier operations;
     private int number;

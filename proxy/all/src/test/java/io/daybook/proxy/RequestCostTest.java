@@ -89,15 +89,22 @@ class RequestCostTest {
     }
 
     private void measureHttpCursors(String prefix, String url) throws Exception {
-        // A commit costs 15. A proxy that does not own the stream needs 5 more to check the tail, for every second one.
-        costs.assertAtMost(
-                18,
-                prefix + " commit",
-                i -> send("PUT", url, "orders/cursors/c", "{\"offset\":" + (1 + i % 2) + ",\"rewind\":true}"));
+        // Every second commit moves forward. For that, a proxy that does not own the stream needs 5 operations to check
+        // the tail.
+        costs.assertAtMost(18, prefix + " commit", i -> commit(url, i));
         costs.assertAtMost(2, prefix + " read at cursor", i -> send("GET", url, "orders/records?cursor=c&limit=1", ""));
     }
 
+    private void commit(String url, int number) throws Exception {
+        send("PUT", url, "orders/cursors/c", "{\"offset\":" + (1 + number % 2) + ",\"rewind\":true}");
+    }
+
     private void measureHttpAdministration() throws Exception {
+        // The samples alternate between the proxies, until one is taken at the owner.
+        costs.assertAtMost(
+                15,
+                "HTTP commit at the owner",
+                i -> commit(urls.get(i / RequestCosts.REQUESTS_PER_SAMPLE % urls.size()), i));
         costs.assertAtMost(6, "HTTP describe", i -> send("GET", first, "orders", ""));
         costs.assertAtMost(10, "HTTP truncate", i -> send("POST", first, "orders:truncate", "{\"before\":1}"));
         Request create = i -> send("PUT", first, "new-" + i, "");
