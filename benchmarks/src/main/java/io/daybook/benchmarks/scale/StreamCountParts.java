@@ -46,6 +46,10 @@ final class StreamCountParts {
     void populate(ClientFleet fleet) throws IOException {
         fleet.forEach("writing the first streams", measured, VerifiedStream::createAndAppend);
         if (plan.parts().contains(ScalePart.LATENCY)) {
+            // The second measurement follows an append to every stream. Without as much work, the baseline would
+            // measure the JIT compilers.
+            int appends = streams.size() / measured.size();
+            fleet.forEach("warming up", measured, (stream, client) -> stream.append(client, appends));
             baseline = measureAppends(fleet, "with %d streams".formatted(measured.size()), List.of());
         }
         fleet.forEach("reading the first streams", measured, VerifiedStream::readBack);
