@@ -46,6 +46,9 @@ class RequestCostTest {
     void costsTheSameAtAnySize(int size) throws Exception {
         try (Daybook daybook = Daybook.connect(first.replace("http://", "daybook://"))) {
             populate(daybook.async(), size);
+            // A list costs 2 for each bucket of names that exists, of at most 256. Later samples add buckets.
+            costs.assertAtMost(
+                    260, "gRPC list", i -> daybook.async().list("orders").join());
             // The second proxy starts after the takeovers, which could otherwise fence it.
             urls.add(proxies.start(ProxyConfig.DEFAULT));
             // Either proxy may own the stream by now.
@@ -143,8 +146,6 @@ class RequestCostTest {
                         .thenCompose(StreamWriter::close)
                         .join());
         costs.assertAtMost(6, "gRPC describe", i -> stream.describe().join());
-        // Names are hashed into 256 buckets.
-        costs.assertAtMost(260, "gRPC list", i -> namespace.list("orders").join());
         Request create = i -> namespace.create("grpc-" + i).join();
         costs.assertAtMost(12, "gRPC create", create);
         costs.assertAtMost(
