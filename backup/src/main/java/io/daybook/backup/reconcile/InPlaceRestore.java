@@ -49,11 +49,11 @@ final class InPlaceRestore {
 
     /**
      * Finds out whether the streams must be held. They need not if this restore has held them before, and a bookie can rule out another rollback.
-     * Unless forced, fails if no bookie has detected a restore or can rule out another rollback.
+     * Unless a loss is accepted, fails if no bookie has detected a restore or can rule out another rollback.
      *
-     * @param forced whether to proceed although no bookie has detected a restore
+     * @param acceptDataLoss whether to proceed although no bookie has detected a restore
      */
-    Promise<Boolean> mustHold(boolean forced) {
+    Promise<Boolean> mustHold(boolean acceptDataLoss) {
         return new HeartbeatRequests(store, store.cluster())
                 .awaitCheck(loop)
                 .thenCompose(checked -> reports.rollback(loop))
@@ -61,12 +61,12 @@ final class InPlaceRestore {
                         ? loop.completed(true)
                         : RestoreState.read(store, store.cluster(), loop)
                                 .thenCompose(state -> state != null && state.isInPlace()
-                                        ? mustHoldAgain(forced)
-                                        : mustHoldWithoutRollback(state, forced)));
+                                        ? mustHoldAgain(acceptDataLoss)
+                                        : mustHoldWithoutRollback(state, acceptDataLoss)));
     }
 
     /** The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. */
-    private Promise<Boolean> mustHoldAgain(boolean forced) {
+    private Promise<Boolean> mustHoldAgain(boolean acceptDataLoss) {
         return store.getLinearizable(RestoreState.path(store.cluster()), loop)
                 .thenCompose(state -> hasWitness(state == null ? 0 : state.modifiedMillis()))
                 .thenCompose(witness -> {
@@ -74,11 +74,11 @@ final class InPlaceRestore {
                         // The witness may have reported a rollback during the wait.
                         return reports.rollback(loop).thenApply(rollback -> rollback != Rollback.NONE);
                     }
-                    return forced
+                    return acceptDataLoss
                             ? loop.completed(true)
                             : loop.failed(
                                     new StreamException.Invalid(
-                                            "no running bookie can rule out another rollback; start the bookies, or add --accept-data-loss, which holds all streams again"));
+                                            "no running bookie can rule out another rollback; start the bookies, or add --force, which holds all streams again"));
                 });
     }
 
@@ -102,13 +102,29 @@ final class InPlaceRestore {
     }
 
     /** Bookies of earlier releases record no rollback, and neither do those that have lost their disks. */
-    private Promise<Boolean> mustHoldWithoutRollback(@Nullable RestoreState state, boolean forced) {
-        if (state != null && !state.reconciled()) {
+    private Promise<Boolean> mustHoldWithoutRollback(@Nullable RestoreState state, boolean acceptDataLoss) {
+        checkNoUnfinishedLoad(state);
+        return reports.collectionStopped(loop)
+                .thenCompose(stopped -> stopped || acceptDataLoss ? loop.completed(true) : loop.failed(undetected()));
+    }
+
+    /** Fails if the streams may not be held on demand. First lets the bookies report a rollback, so that no report follows the hold. */
+    Promise<Void> checkForcedHold() {
+        return new HeartbeatRequests(store, store.cluster())
+                .awaitCheck(loop)
+                .thenCompose(checked -> reports.rollback(loop))
+                .thenCompose(rollback -> rollback != Rollback.NONE
+                        ? loop.completed(null)
+                        : RestoreState.read(store, store.cluster(), loop)
+                                .thenAccept(InPlaceRestore::checkNoUnfinishedLoad));
+    }
+
+    /** Only the file knows all namespaces that its load has held. */
+    private static void checkNoUnfinishedLoad(@Nullable RestoreState state) {
+        if (state != null && !state.isInPlace() && !state.reconciled()) {
             throw new StreamException.Invalid(
                     "the restore of a backup is unfinished; finish it with 'daybook cluster restore FILE --yes'");
         }
-        return reports.collectionStopped(loop)
-                .thenCompose(stopped -> stopped || forced ? loop.completed(true) : loop.failed(undetected()));
     }
 
     /** Holds the streams, and asks all bookies for new reports. */
@@ -140,7 +156,7 @@ final class InPlaceRestore {
         return new StreamException.Invalid(
                 "no bookie has detected restored metadata; after 'daybook cluster resume-gc' nothing is left to do;"
                         + " otherwise run the command again when the bookies are up,"
-                        + " or add --accept-data-loss if they have lost their disks");
+                        + " or add --force if they have lost their disks or the files were copied less than a minute before the loss");
     }
 
     private Promise<Void> deleteChildren(String parent) {

@@ -99,20 +99,34 @@ public final class Reconciliation {
      * and a bookie can rule out another rollback.
      * Another instance can then {@link #run}. Fails if no rollback is pending and the restore of a backup is unfinished.
      *
-     * @param forced whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
+     * @param acceptDataLoss whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
      */
-    public Promise<Void> holdInPlace(boolean forced) {
-        return mustHoldInPlace(forced)
-                .thenCompose(due -> !due
-                        ? loop.completed(null)
-                        : ledgers.list(loop)
-                                .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
-                                .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces)));
+    public Promise<Void> holdInPlace(boolean acceptDataLoss) {
+        return mustHoldInPlace(acceptDataLoss).thenCompose(due -> due ? holdAll() : loop.completed(null));
+    }
+
+    /**
+     * Holds all streams even if this restore has done so before. A rollback to files that contain the last heartbeat of every bookie
+     * looks like a repetition of the command, so only the operator knows of it.
+     */
+    public Promise<Void> forceHoldInPlace() {
+        return checkForcedHoldInPlace().thenCompose(checked -> holdAll());
+    }
+
+    /** Fails if {@link #forceHoldInPlace} would, because no rollback is pending and the restore of a backup is unfinished. */
+    public Promise<Void> checkForcedHoldInPlace() {
+        return Async.on(loop, () -> new InPlaceRestore(store, loop).checkForcedHold());
+    }
+
+    private Promise<Void> holdAll() {
+        return ledgers.list(loop)
+                .thenCompose(all -> addUnreferenced(all, new TreeSet<>()))
+                .thenCompose(done -> new InPlaceRestore(store, loop).begin(namespaces));
     }
 
     /** Finds out whether {@link #holdInPlace} would hold the streams, and fails if that call would. */
-    public Promise<Boolean> mustHoldInPlace(boolean forced) {
-        return Async.on(loop, () -> new InPlaceRestore(store, loop).mustHold(forced));
+    public Promise<Boolean> mustHoldInPlace(boolean acceptDataLoss) {
+        return Async.on(loop, () -> new InPlaceRestore(store, loop).mustHold(acceptDataLoss));
     }
 
     /** Reconciles all streams. The caller then calls {@link #finish}, unless this is a dry run. */

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the commands to the operations of the module {@code backup}. */
@@ -96,12 +97,11 @@ public final class BackupCalls {
                 .join();
     }
 
-    /** Calls {@link Reconciliation#holdInPlace}. */
-    static void holdInPlace(Connection connection, WriterConfig settings, boolean forced) {
+    /** Holds the streams with {@code hold}, which is {@link Reconciliation#holdInPlace} or {@link Reconciliation#forceHoldInPlace}. */
+    static void holdInPlace(
+            Connection connection, WriterConfig settings, Function<Reconciliation, Promise<Void>> hold) {
         try (RepairAccess access = connection.retryingRepairs()) {
-            reconciliation(connection, access, List.of(), settings)
-                    .holdInPlace(forced)
-                    .join();
+            hold.apply(reconciliation(connection, access, List.of(), settings)).join();
         }
         System.err.println("the streams are held");
     }
@@ -115,7 +115,7 @@ public final class BackupCalls {
                 .join();
         boolean rolledBack = rollback(connection) != Rollback.NONE;
         if (rolledBack) {
-            holdInPlace(connection, settings, false);
+            holdInPlace(connection, settings, reconciliation -> reconciliation.holdInPlace(false));
         } else if (restore != null && !restore.reconciled()) {
             System.err.println("streams are still held; finish the restore with " + restoreCommand(restore));
             return;

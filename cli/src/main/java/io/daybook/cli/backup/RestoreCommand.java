@@ -6,6 +6,7 @@ import io.daybook.backup.BackupLoader.Target;
 import io.daybook.backup.BackupSummary;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Loop;
@@ -62,6 +63,12 @@ public final class RestoreCommand extends ConnectedCommand {
             description = "load no file, because ZooKeeper's own data directories have been restored")
     private boolean inPlace;
 
+    @Option(
+            names = "--force",
+            description =
+                    "with --in-place, hold all streams and stop garbage collection even if no bookie has detected the rollback; not needed to continue a restore, unless the command asks for it")
+    private boolean force;
+
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
 
@@ -95,6 +102,9 @@ public final class RestoreCommand extends ConnectedCommand {
         if (inPlace == (file != null)) {
             throw new CommandFailure(ExitCode.USAGE, "specify either a FILE or --in-place");
         }
+        if (force && !inPlace) {
+            throw new CommandFailure(ExitCode.USAGE, "--force applies only to --in-place");
+        }
         Stream.concat(bookies.stream(), decommissioned.stream())
                 .forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
         if (loadOnly
@@ -111,21 +121,35 @@ public final class RestoreCommand extends ConnectedCommand {
     }
 
     private int restoreInPlace(Connection connection) {
-        boolean due;
-        try (RepairAccess access = connection.retryingRepairs()) {
-            due = BackupCalls.reconciliation(
-                            connection, access, List.of(), client.read().streams())
-                    .mustHoldInPlace(acceptDataLoss)
-                    .join();
+        boolean due = mustHold(connection);
+        if (!due) {
+            System.err.println(
+                    "no new rollback was detected, so the previous restore continues; if ZooKeeper's files have been restored again, add --force");
         }
         boolean holds = due && confirm.proceed("hold all streams and fence their current writers");
         if (due && !holds && BackupCalls.rollback(connection) != Rollback.HELD) {
             return ExitCode.OK;
         }
         if (holds) {
-            BackupCalls.holdInPlace(connection, client.read().streams(), acceptDataLoss);
+            BackupCalls.holdInPlace(
+                    connection,
+                    client.read().streams(),
+                    reconciliation ->
+                            force ? reconciliation.forceHoldInPlace() : reconciliation.holdInPlace(acceptDataLoss));
         }
         return reconcile(connection, Map.of(), List.of(), holds);
+    }
+
+    private boolean mustHold(Connection connection) {
+        try (RepairAccess access = connection.retryingRepairs()) {
+            Reconciliation preview = BackupCalls.reconciliation(
+                    connection, access, List.of(), client.read().streams());
+            if (force) {
+                preview.checkForcedHoldInPlace().join();
+                return true;
+            }
+            return preview.mustHoldInPlace(acceptDataLoss).join();
+        }
     }
 
     private int restore(Connection connection, Path file) {

@@ -228,10 +228,21 @@ class BackupRestoreTest {
         CommandOutcome restored = run("restore", "--in-place", "--yes");
 
         assertThat(restored.code()).as(restored.err()).isEqualTo(ExitCode.OK);
-        assertThat(run("restore", "--in-place", "--dry-run").err()).doesNotContain("hold all streams");
+        assertThat(run("restore", "--in-place", "--dry-run").err())
+                .contains("add --force")
+                .doesNotContain("hold all streams");
         try (Daybook daybook = Daybook.connect(uri)) {
             assertContinues(daybook, "s", 10);
         }
+
+        run("restore", "some.backup", "--force", "--yes").assertFailed(ExitCode.USAGE, "only to --in-place");
+        assertThat(run("restore", "--in-place", "--force", "--dry-run").err()).contains("hold all streams");
+        assertThat(run("restore", "--in-place", "--force", "--load-only", "--yes")
+                        .code())
+                .isEqualTo(ExitCode.OK);
+        assertThat(run("resume-gc", "--yes").err()).contains("cluster restore --in-place --yes");
+        CommandOutcome continued = run("restore", "--in-place", "--yes");
+        assertThat(continued.code()).as(continued.err()).isEqualTo(ExitCode.OK);
     }
 
     @Test

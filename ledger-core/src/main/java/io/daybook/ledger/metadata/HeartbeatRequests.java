@@ -69,7 +69,7 @@ public final class HeartbeatRequests {
                         round -> round.isComplete() || round.silent().isEmpty(),
                         loop)
                 .thenCompose(round -> {
-                    if (!round.settledEarlier && !round.silent().isEmpty()) {
+                    if (round.isSlow() && !round.silent().isEmpty()) {
                         onTimeout(round);
                     }
                     return round.responded.isEmpty() ? isCheckedWithoutResponse(loop) : loop.completed(true);
@@ -155,6 +155,7 @@ public final class HeartbeatRequests {
         private final List<Awaited> awaited = new ArrayList<>();
         private final long connection = store.connectionId();
         private final Deadline deadline;
+        private final Deadline slow;
         private final Predicate<Round> isDone;
         private final Loop loop;
         private final Promise<Void> done;
@@ -163,11 +164,9 @@ public final class HeartbeatRequests {
         /** When the oldest connection on which a bookie has responded is {@link #CHECK_WAIT_MAX} old. */
         private @Nullable Deadline settled;
 
-        /** Whether a connection was already that old, so that nobody had to wait for the other bookies. */
-        private boolean settledEarlier;
-
         Round(Deadline deadline, Predicate<Round> isDone, Loop loop) {
             this.deadline = deadline;
+            this.slow = Deadline.after(loop.clock(), REQUEST_INTERVAL.multipliedBy(2));
             this.isDone = isDone;
             this.loop = loop;
             this.done = loop.promise();
@@ -192,6 +191,11 @@ public final class HeartbeatRequests {
         /** Any single bookie may be the only one that knows of a rollback, so a majority is not enough. */
         boolean isComplete() {
             return awaited.isEmpty() || (settled != null && settled.expired(loop.clock()));
+        }
+
+        /** A round that an old connection has ended quickly leaves out healthy bookies too, which is no reason for a warning. */
+        boolean isSlow() {
+            return slow.expired(loop.clock());
         }
 
         boolean lacksOnlyOneOfSeveral() {
@@ -236,7 +240,7 @@ public final class HeartbeatRequests {
 
         private void noteConnection(Duration age) {
             Duration left = CHECK_WAIT_MAX.minus(age);
-            settledEarlier |= left.isNegative();
+
             if (settled == null || left.toNanos() < settled.remainingNanos(loop.clock())) {
                 settled = Deadline.after(loop.clock(), left);
             }

@@ -29,11 +29,14 @@ import org.jspecify.annotations.Nullable;
  * appending throughout, and no acknowledgement is forgotten.
  */
 final class BackupRestore {
-    /** After this time, every running bookie has written a heartbeat that the files lack. The manual requires younger files to be restored as a backup. */
+    /** After this time, every running bookie has written a heartbeat that the files lack. With younger files, the proxies are stopped. */
     static final Duration FILES_AGE_MIN = Duration.ofSeconds(6);
 
     /** The longest time for which ZooKeeper is down while its files are replaced. */
     private static final Duration FILES_OUTAGE_MAX = Duration.ofSeconds(20);
+
+    /** Longer than any downtime of a server that {@link ClusterFaults} has stopped. */
+    private static final Duration RESTART_TIME = Duration.ofSeconds(61);
 
     private static final Duration WAIT = Duration.ofSeconds(90);
     private static final int RUNS_MAX = 6;
@@ -44,20 +47,20 @@ final class BackupRestore {
     private final Catalog catalog;
     private final RestoreTool tool;
     private final byte[] file;
+    private final SimMetadata.@Nullable Backup zooKeeperFiles;
     private final long takenNanos;
     private final Map<StreamId, Long> heads = new HashMap<>();
     private Map<BookieId, Long> incarnations = Map.of();
-    private SimMetadata.@Nullable Backup zooKeeperFiles;
     private int runs;
 
-    /** Takes the backup, and also copies ZooKeeper's own files if they are to be restored {@code inPlace}. */
+    /** Takes the backup, or copies ZooKeeper's own files if they are to be restored {@code inPlace}. */
     BackupRestore(SimCluster cluster, Catalog catalog, boolean inPlace) {
         this.cluster = cluster;
         this.world = cluster.world();
         this.catalog = catalog;
         this.tool = new RestoreTool(cluster);
-        this.file = tool.backUp();
         this.zooKeeperFiles = inPlace ? world.metadata().backup() : null;
+        this.file = inPlace ? new byte[0] : tool.backUp();
         this.takenNanos = world.now();
     }
 
@@ -68,9 +71,6 @@ final class BackupRestore {
 
     /** Replaces the metadata store with an empty one, and loads the backup after a while. */
     void loseAndLoad(Duration outage) {
-        if (world.now() - takenNanos < FILES_AGE_MIN.toNanos()) {
-            zooKeeperFiles = null;
-        }
         world.metadata().outage(true);
         catalog.streams()
                 .values()
@@ -79,6 +79,10 @@ final class BackupRestore {
                         Objects.requireNonNull(cluster.stored(stream)).getHead()));
         Catalog.NAMES.forEach(catalog::beginChange);
         world.tolerate(BackupRestore::isRejectedChange);
+        if (zooKeeperFiles != null && world.now() - takenNanos < FILES_AGE_MIN.toNanos()) {
+            restoreWithoutProxies(zooKeeperFiles, outage);
+            return;
+        }
         if (zooKeeperFiles != null) {
             restoreInPlace(zooKeeperFiles, outage);
             return;
@@ -112,6 +116,17 @@ final class BackupRestore {
         // Only a bookie that still has its disks can detect the restore.
         tool.holdInPlace(cluster.bookies().stream()
                 .allMatch(bookie -> bookie.isRetired() || !bookie.node().alive()));
+    }
+
+    /** The bookies may have no evidence of this rollback, so the operator stops the proxies until the streams are held. */
+    private void restoreWithoutProxies(SimMetadata.Backup files, Duration untilCommand) {
+        world.runFor(RESTART_TIME);
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+        world.metadata().restore(files);
+        world.metadata().outage(false);
+        world.runFor(untilCommand);
+        tool.forceHoldInPlace();
+        cluster.proxies().forEach(proxy -> proxy.node().restart());
     }
 
     /** Runs the command once, and names the bookies that were drained. */

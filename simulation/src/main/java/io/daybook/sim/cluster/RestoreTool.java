@@ -97,10 +97,16 @@ final class RestoreTool {
         holdInPlace(false);
     }
 
-    /** With {@code forced}, does so even if no bookie has detected the restore. */
-    void holdInPlace(boolean forced) {
+    /** With {@code acceptDataLoss}, does so even if no bookie has detected the restore. */
+    void holdInPlace(boolean acceptDataLoss) {
+        withReconciliation(reconciliation ->
+                world.await(reconciliation.holdInPlace(acceptDataLoss).thenApply(done -> true)));
+    }
+
+    /** Holds the streams as {@code --force} does. */
+    void forceHoldInPlace() {
         withReconciliation(
-                reconciliation -> world.await(reconciliation.holdInPlace(forced).thenApply(done -> true)));
+                reconciliation -> world.await(reconciliation.forceHoldInPlace().thenApply(done -> true)));
     }
 
     Findings reconcile(RestoreOptions options) {

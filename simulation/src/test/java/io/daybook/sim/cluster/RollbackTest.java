@@ -40,6 +40,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -496,6 +497,48 @@ class RollbackTest {
 
         assertThat(tool.reconcile(RestoreOptions.immediate(false)).count(LedgerOutcome.HELD))
                 .isOne();
+    }
+
+    @Test
+    void holdsTheStreamsOnDemandAfterASecondRollbackThatNoBookieCanDetect() {
+        loseSegment(5, 10);
+        restore();
+        world.runFor(SETTLE);
+        SimMetadata.Backup files = world.metadata().backup();
+        world.metadata().outage(true);
+        world.metadata().restore(files);
+        world.metadata().outage(false);
+        world.runFor(SETTLE);
+        tool.holdInPlace(true);
+        assertThat(stored().getConfig().getWriters()).isNotEqualTo(AllowedWriters.NONE_UNTIL_RECONCILED);
+
+        tool.forceHoldInPlace();
+
+        assertThat(stored().getConfig().getWriters()).isEqualTo(AllowedWriters.NONE_UNTIL_RECONCILED);
+        restore();
+        write(namespace, 10, 12);
+        checkRecords(12);
+    }
+
+    @Test
+    void holdsTheStreamsOnDemandWhileGarbageCollectionRuns() {
+        tool.forceHoldInPlace();
+
+        assertThat(world.await(reports().collectionStopped(editor.loop("main"))))
+                .isTrue();
+        assertThat(stored().getConfig().getWriters()).isEqualTo(AllowedWriters.NONE_UNTIL_RECONCILED);
+        restore();
+        write(namespace, 5, 7);
+        checkRecords(7);
+    }
+
+    @Test
+    void refusesToHoldTheStreamsOnDemandDuringTheRestoreOfABackup() {
+        byte[] file = tool.backUp();
+        cluster.loseMetadata();
+        tool.load(file);
+
+        assertThatThrownBy(tool::forceHoldInPlace).hasMessageContaining("the restore of a backup is unfinished");
     }
 
     /** Writes a segment, and rolls the metadata back to the time before it. */
