@@ -3,6 +3,7 @@ package io.daybook.namespace.metadata;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.SharedRequest;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException.Outcome;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Lists stream names in order. Every page reflects all changes that were acknowledged before it was requested.
  *
  * <p>Names are spread over up to 256 buckets, and each page needs all of them. While a client is paging, the names stay
- * cached, and only the buckets whose children have changed are listed again.
+ * cached, and only the buckets whose children have changed are listed again. Concurrent calls share their reads.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -32,6 +33,8 @@ public final class NameListing {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Loop loop;
+    private final SharedRequest<Snapshot> firstPages;
+    private final SharedRequest<Snapshot> laterPages;
     private Snapshot cached = EMPTY;
     private Loop.@Nullable Timer eviction;
 
@@ -43,6 +46,8 @@ public final class NameListing {
         this.store = store;
         this.layout = layout;
         this.loop = loop;
+        this.firstPages = new SharedRequest<>(() -> read(EMPTY), loop);
+        this.laterPages = new SharedRequest<>(() -> read(cached), loop);
     }
 
     /**
@@ -50,7 +55,7 @@ public final class NameListing {
      * Unavailable if the metadata store does not respond.
      */
     public Promise<List<String>> page(String prefix, String after, int limit) {
-        return read(after.isEmpty() ? EMPTY : cached).thenApply(snapshot -> {
+        return (after.isEmpty() ? firstPages : laterPages).next().thenApply(snapshot -> {
             List<String> page = slice(snapshot.sortedNames(), prefix, after, limit);
             if (page.size() == limit) {
                 cache(snapshot);

@@ -28,8 +28,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests changes of names and cursors when responses are lost and names are reused. */
@@ -111,6 +115,29 @@ class StreamIdentityTest {
     }
 
     @Test
+    void sharesReadsBetweenConcurrentLists() {
+        AtomicInteger listings = new AtomicInteger();
+        Namespace counted = open("counted", store -> new ForwardingMetaStore(store) {
+            @Override
+            public Promise<@Nullable List<String>> children(String path, Loop loop) {
+                listings.incrementAndGet();
+                return super.children(path, loop);
+            }
+        });
+        world.await(other.create("a"));
+        listings.set(0);
+        world.await(counted.list(""));
+        int costOfOne = listings.getAndSet(0);
+
+        // A listener of names is called once per bucket after each connection, and lists the streams each time.
+        List<CompletableFuture<List<String>>> lists =
+                Stream.generate(() -> counted.list("")).limit(256).toList();
+
+        lists.forEach(list -> assertThat(world.await(list)).containsExactly("a"));
+        assertThat(listings).hasValue(2 * costOfOne);
+    }
+
+    @Test
     void doesNotListNamesFromStaleReplica() {
         world.sim.faults().metaStaleRead = 1_000_000;
         for (int i = 1; i <= 5; i++) {
@@ -181,9 +208,7 @@ class StreamIdentityTest {
 
     /** Opens a namespace in which, once {@code armed} is set, one transaction reports an unknown outcome after 10 s. */
     private Namespace openNamespaceThatLosesResponse(AtomicBoolean armed) {
-        SimNode node = world.sim.node("slow");
-        Loops loops = node.loops("stream", 1);
-        MetaStore store = new ForwardingMetaStore(node.metaStore()) {
+        return open("slow", store -> new ForwardingMetaStore(store) {
             @Override
             public Promise<Void> multi(List<Op> operations, Loop loop) {
                 return super.multi(operations, loop).thenCompose(done -> {
@@ -194,7 +219,13 @@ class StreamIdentityTest {
                             .thenCompose(late -> loop.failed(new MetaException(MetaException.Kind.AMBIGUOUS, "lost")));
                 });
             }
-        };
+        });
+    }
+
+    private Namespace open(String name, UnaryOperator<MetaStore> wrapper) {
+        SimNode node = world.sim.node(name);
+        Loops loops = node.loops("stream", 1);
+        MetaStore store = wrapper.apply(node.metaStore());
         return world.await(
                 Namespaces.open(world.config, store, world.ledgers.client(loops), loops, node.entropy(), node.clock()));
     }
