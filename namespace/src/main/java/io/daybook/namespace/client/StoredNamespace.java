@@ -2,7 +2,6 @@ package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
-import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
@@ -33,8 +32,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The {@link Namespace} of a client that talks directly to the metadata store and the bookies. An operation on one
@@ -45,8 +42,6 @@ import org.slf4j.LoggerFactory;
  * hashes to.
  */
 final class StoredNamespace extends ResolvingNamespace {
-    private static final Logger LOG = LoggerFactory.getLogger(StoredNamespace.class);
-
     private final NamespaceComponents components;
     private final StreamDirectory directory;
     private final NamespaceLifecycle lifecycle;
@@ -164,16 +159,7 @@ final class StoredNamespace extends ResolvingNamespace {
     @Override
     public AutoCloseable watch(Runnable changed) {
         Objects.requireNonNull(changed, "the listener must not be null");
-        MetaStore.Watch watch = components.names().watch(() -> {
-            try {
-                changed.run();
-            } catch (RuntimeException | Error failure) {
-                // An exception of the application must not end the loop, which streams share.
-                components.loop().reportBug(failure);
-                LOG.error("a listener for changes of streams failed", failure);
-            }
-        });
-        return watch::close;
+        return new NamesListener(components.names(), changed, components.loop());
     }
 
     @Override

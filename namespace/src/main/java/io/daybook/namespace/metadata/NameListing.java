@@ -52,7 +52,7 @@ public final class NameListing {
 
     /**
      * Lists the first {@code limit} names that start with {@code prefix} and sort after {@code after}. Fails with
-     * Unavailable if the metadata store does not respond.
+     * Unavailable if the metadata store does not respond to this call, or to a concurrent one that it waits for.
      */
     public Promise<List<String>> page(String prefix, String after, int limit) {
         return (after.isEmpty() ? firstPages : laterPages).next().thenApply(snapshot -> {

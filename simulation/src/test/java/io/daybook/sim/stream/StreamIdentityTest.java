@@ -129,12 +129,29 @@ class StreamIdentityTest {
         world.await(counted.list(""));
         int costOfOne = listings.getAndSet(0);
 
-        // A listener of names is called once per bucket after each connection, and lists the streams each time.
         List<CompletableFuture<List<String>>> lists =
                 Stream.generate(() -> counted.list("")).limit(256).toList();
 
         lists.forEach(list -> assertThat(world.await(list)).containsExactly("a"));
         assertThat(listings).hasValue(2 * costOfOne);
+    }
+
+    @Test
+    void callsListenerOfNamesOncePerBurstAndNotAfterClose() throws Exception {
+        AtomicInteger calls = new AtomicInteger();
+        AutoCloseable watch = namespace.watch(calls::incrementAndGet);
+        world.sim.runFor(Duration.ofSeconds(1));
+        calls.set(0);
+
+        IntStream.range(0, 100).mapToObj(i -> other.create("s" + i)).toList().forEach(world::await);
+        world.sim.runFor(Duration.ofSeconds(1));
+        assertThat(calls.getAndSet(0)).isBetween(1, 5);
+
+        world.await(other.create("last"));
+        world.sim.runFor(Duration.ofMillis(20));
+        watch.close();
+        world.sim.runFor(Duration.ofSeconds(1));
+        assertThat(calls).hasValue(0);
     }
 
     @Test
