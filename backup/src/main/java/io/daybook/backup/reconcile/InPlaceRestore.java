@@ -154,9 +154,9 @@ final class InPlaceRestore {
 
     private static StreamException undetected() {
         return new StreamException.Invalid(
-                "no bookie has detected restored metadata; after 'daybook cluster resume-gc' nothing is left to do;"
-                        + " otherwise run the command again when the bookies are up,"
-                        + " or add --force if they have lost their disks or the files were copied less than a minute before the loss");
+                "no bookie has detected restored metadata; run the command again when the bookies are up,"
+                        + " or add --force if they have lost their disks or the files were copied less than a minute before the loss;"
+                        + " if you have already run 'daybook cluster resume-gc', nothing is left to do");
     }
 
     private Promise<Void> deleteChildren(String parent) {

@@ -126,7 +126,8 @@ public final class RestoreCommand extends ConnectedCommand {
             System.err.println(
                     "no new rollback was detected, so the previous restore continues; if ZooKeeper's files have been restored again, add --force");
         }
-        boolean holds = due && confirm.proceed("hold all streams and fence their current writers");
+        boolean holds =
+                due && confirm.proceed("hold all streams, fence their current writers and stop garbage collection");
         if (due && !holds && BackupCalls.rollback(connection) != Rollback.HELD) {
             return ExitCode.OK;
         }

@@ -93,7 +93,7 @@ final class RestoredStreamRecordsTest {
         assertThat(closed).isDone();
         assertThat(catchThrowable(() -> world.await(closed)))
                 .hasMessageContaining("metadata went back")
-                .hasMessageContaining("offsets 1 to 2 are lost")
+                .hasMessageContaining("offsets 1 to 2 are lost unless 'daybook cluster restore' recovers them")
                 .hasMessageNotContaining("force-close")
                 .hasCauseInstanceOf(StreamException.DataLost.class);
     }

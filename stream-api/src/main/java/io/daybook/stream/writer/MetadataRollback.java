@@ -45,6 +45,7 @@ record MetadataRollback(long segment, long startOffset, boolean onlyReopened) {
         return from == SegmentInfo.UNKNOWN || from >= committedOffset
                 ? null
                 : new StreamException.DataLost(
-                        "the acknowledged records at offsets %d to %d are lost".formatted(from, committedOffset - 1));
+                        "the acknowledged records at offsets %d to %d are lost unless 'daybook cluster restore' recovers them"
+                                .formatted(from, committedOffset - 1));
     }
 }
