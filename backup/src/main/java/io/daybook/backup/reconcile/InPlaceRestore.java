@@ -156,7 +156,7 @@ final class InPlaceRestore {
         return new StreamException.Invalid(
                 "no bookie has detected restored metadata; run the command again when the bookies are up,"
                         + " or add --force if they have lost their disks or the files were copied less than a minute before the loss;"
-                        + " if you have already run 'daybook cluster resume-gc', nothing is left to do");
+                        + " if you have run 'daybook cluster resume-gc' since the files were restored, nothing is left to do");
     }
 
     private Promise<Void> deleteChildren(String parent) {

@@ -127,7 +127,7 @@ public final class RestoreCommand extends ConnectedCommand {
                     "no new rollback was detected, so the previous restore continues; if ZooKeeper's files have been restored again, add --force");
         }
         boolean holds =
-                due && confirm.proceed("hold all streams, fence their current writers and stop garbage collection");
+                due && confirm.proceed("suspend garbage collection, hold all streams and fence their current writers");
         if (due && !holds && BackupCalls.rollback(connection) != Rollback.HELD) {
             return ExitCode.OK;
         }

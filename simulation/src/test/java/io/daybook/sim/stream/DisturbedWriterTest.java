@@ -126,7 +126,9 @@ class DisturbedWriterTest {
         world.sim.runFor(RENEWAL_WAIT);
 
         assertThat(writer.closed()).isDone();
-        assertThatThrownBy(() -> world.await(writer.closed())).hasMessageContaining("force-close s --segment 1");
+        assertThatThrownBy(() -> world.await(writer.closed()))
+                .hasMessageContaining("force-close s --segment 1")
+                .hasMessageNotContaining("cluster restore");
         world.await(namespace.forceClose("s", 1));
         world.await(world.await(world.process("b").openWriter("s")).append(LogRecord.of("x")));
     }

@@ -42,10 +42,18 @@ record MetadataRollback(long segment, long startOffset, boolean onlyReopened) {
      * is empty.
      */
     static StreamException.@Nullable DataLost loss(long from, long committedOffset) {
+        return loss(from, committedOffset, "");
+    }
+
+    /** Like {@link #loss}, for records that the metadata lacks but the bookies may still have. */
+    static StreamException.@Nullable DataLost recoverableLoss(long from, long committedOffset) {
+        return loss(from, committedOffset, " unless 'daybook cluster restore' recovers them");
+    }
+
+    private static StreamException.@Nullable DataLost loss(long from, long committedOffset, String qualifier) {
         return from == SegmentInfo.UNKNOWN || from >= committedOffset
                 ? null
-                : new StreamException.DataLost(
-                        "the acknowledged records at offsets %d to %d are lost unless 'daybook cluster restore' recovers them"
-                                .formatted(from, committedOffset - 1));
+                : new StreamException.DataLost("the acknowledged records at offsets %d to %d are lost%s"
+                        .formatted(from, committedOffset - 1, qualifier));
     }
 }

@@ -846,7 +846,7 @@ final class SegmentChain implements OwnerLease.Listener {
         giveUp(
                 "the metadata went back to an earlier state, as after a restore, and lacks segment %d"
                         .formatted(rollback.segment()),
-                MetadataRollback.loss(from, committedOffset()));
+                MetadataRollback.recoverableLoss(from, committedOffset()));
     }
 
     /**
