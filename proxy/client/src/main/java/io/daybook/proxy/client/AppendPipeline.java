@@ -51,9 +51,6 @@ final class AppendPipeline {
      */
     private static final long RESEND_WINDOW_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** How long a proxy is passed over after a stall. It is then tried again, because it may be the only one left. */
-    private static final long STALLED_PROXY_SKIP_NANOS = TimeUnit.SECONDS.toNanos(10);
-
     /**
      * Receives the results of appends. Only {@link #onProgress} and {@link #onBroken} may call back into the pipeline.
      */
@@ -89,8 +86,6 @@ final class AppendPipeline {
     private Loop.@Nullable Timer linger;
     private boolean sendPartialBatch;
     private String avoidedUrl = "";
-    private @Nullable ProxyConnection stalledProxy;
-    private long stalledNanos;
     private boolean started;
 
     /** The failure of the append at which the writer has stopped. Nothing is sent after it. */
@@ -249,7 +244,6 @@ final class AppendPipeline {
     private void resetRetries() {
         retries.reset();
         avoidedUrl = "";
-        stalledProxy = null;
     }
 
     private void onResponse(AppendResponse response) {
@@ -277,8 +271,6 @@ final class AppendPipeline {
         }
         detach();
         stalled.requests.onError(Status.CANCELLED.asRuntimeException());
-        stalledProxy = stalled.proxy;
-        stalledNanos = pool.loop().clock().nanos();
         String message =
                 "the proxy at %s did not respond within %s".formatted(stalled.proxy.url(), Durations.format(waited));
         onFailure(new StreamException.Unavailable(Outcome.UNKNOWN, message, null), false, stalled.proxy);
@@ -357,18 +349,7 @@ final class AppendPipeline {
             pool.avoid(proxy);
             avoidedUrl = proxy.url();
         }
-        reconnect = retries.retryLater(failure, () -> connect(nextProxy(failure)));
-    }
-
-    /** Passes over a proxy that has just stalled, so that a brief failure of another one does not cost a second stall. */
-    private ProxyConnection nextProxy(StreamException failure) {
-        ProxyConnection next = pool.ownerOrPreferred(failure, avoidedUrl);
-        if (next != stalledProxy || pool.loop().clock().nanos() - stalledNanos >= STALLED_PROXY_SKIP_NANOS) {
-            return next;
-        }
-        pool.avoid(next);
-        avoidedUrl = next.url();
-        return pool.preferredProxy();
+        reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrPreferred(failure, avoidedUrl)));
     }
 
     private boolean isTooOldToResend() {

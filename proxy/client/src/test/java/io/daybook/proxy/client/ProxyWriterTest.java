@@ -138,26 +138,6 @@ class ProxyWriterTest {
     }
 
     @Test
-    void doesNotReturnToStalledProxyAfterBriefFailureOfAnother() {
-        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
-        OneStream healthy = new OneStream();
-        healthy.sessionFailures.add(new SessionFailure(0, LOST, Duration.ZERO));
-        try (ScriptedProxy second =
-                new ScriptedProxy(healthy, ProxyClientConfig.DEFAULT, own -> List.of(proxy.address(), own))) {
-            CompletableFuture<AppendResult> append = new ProxyWriter(
-                            second.pool(), idleProducers, INFO, WriterOptions.DEFAULT)
-                    .append(LogRecord.of("a"));
-            Awaiting.until("the append has arrived", () -> !stream.records.isEmpty());
-            second.call(() -> CompletableFuture.completedFuture(null));
-
-            second.advanceClock(Duration.ofSeconds(18));
-
-            assertThat(Awaiting.real(append).firstOffset()).isZero();
-            assertThat(healthy.records).containsExactly("a");
-        }
-    }
-
-    @Test
     void retriesAppendWhileTokenRenewalIsLate() {
         stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
         stream.sessionFailures.add(new SessionFailure(
