@@ -76,6 +76,7 @@ final class AppendPipeline {
     private final WaitingAppends waiting;
     private final RetrySchedule retries;
     private final StallDetector stalls;
+    private final SessionRouter router;
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
     /** How many of the oldest requests in flight may have been stored by an earlier session. */
@@ -85,7 +86,6 @@ final class AppendPipeline {
     private Loop.@Nullable Timer reconnect;
     private Loop.@Nullable Timer linger;
     private boolean sendPartialBatch;
-    private String avoidedUrl = "";
     private boolean started;
 
     /** The failure of the append at which the writer has stopped. Nothing is sent after it. */
@@ -112,6 +112,7 @@ final class AppendPipeline {
         this.waiting = new WaitingAppends(config, pool.config().targetBatchSize(), identity);
         this.retries = new RetrySchedule(pool, () -> "append to stream " + stream.name());
         this.stalls = new StallDetector(pool.loop(), this::onStall);
+        this.router = new SessionRouter(pool);
     }
 
     void add(Append append) {
@@ -243,7 +244,7 @@ final class AppendPipeline {
 
     private void resetRetries() {
         retries.reset();
-        avoidedUrl = "";
+        router.reset();
     }
 
     private void onResponse(AppendResponse response) {
@@ -271,6 +272,7 @@ final class AppendPipeline {
         }
         detach();
         stalled.requests.onError(Status.CANCELLED.asRuntimeException());
+        router.onStall(stalled.proxy, stalled.avoidedUrl, retries.timeLeft());
         String message =
                 "the proxy at %s did not respond within %s".formatted(stalled.proxy.url(), Durations.format(waited));
         onFailure(new StreamException.Unavailable(Outcome.UNKNOWN, message, null), false, stalled.proxy);
@@ -346,10 +348,9 @@ final class AppendPipeline {
             return;
         }
         if (failure instanceof StreamException.Unavailable) {
-            pool.avoid(proxy);
-            avoidedUrl = proxy.url();
+            router.avoid(proxy);
         }
-        reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrPreferred(failure, avoidedUrl)));
+        reconnect = retries.retryLater(failure, () -> connect(router.next(failure)));
     }
 
     private boolean isTooOldToResend() {
@@ -523,6 +524,7 @@ final class AppendPipeline {
 
     private final class Session implements StreamObserver<AppendResponse> {
         private final ProxyConnection proxy;
+        private final String avoidedUrl = router.avoidedUrl();
         private final StreamObserver<AppendRequest> requests;
         private boolean first = true;
 

@@ -57,6 +57,13 @@ final class RetrySchedule {
         return hasLasted(pool.config().retryTimeout());
     }
 
+    /** Returns the part of the retry timeout that the series has not used. It is negative after the timeout. */
+    Duration timeLeft() {
+        return pool.config()
+                .retryTimeout()
+                .minusNanos(failures == 0 ? 0 : pool.loop().clock().nanos() - firstFailureNanos);
+    }
+
     /** Runs {@code retry} on the loop after a backoff. */
     Loop.Timer retryLater(StreamException failure, Runnable retry) {
         if (failures++ == 0) {

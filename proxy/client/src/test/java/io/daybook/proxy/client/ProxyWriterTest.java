@@ -20,8 +20,10 @@ import io.daybook.stream.WriterOptions;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,6 +38,10 @@ class ProxyWriterTest {
     private static final StreamInfo INFO =
             new StreamInfo("s", new StreamId(7), StreamConfig.DEFAULT, 0, 1, null, false, 0, 0, List.of());
     private static final StreamException LOST = new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null);
+    private static final SessionFailure FAILS_AT_ONCE = new SessionFailure(0, LOST, Duration.ZERO);
+
+    /** This session would fail after its second append, so it never responds to the first. */
+    private static final SessionFailure NO_RESPONSE = new SessionFailure(2, LOST, Duration.ZERO);
 
     private final OneStream stream = new OneStream();
     private final ScriptedProxy proxy = new ScriptedProxy(stream);
@@ -61,6 +67,9 @@ class ProxyWriterTest {
         private final Queue<SessionFailure> sessionFailures = new ConcurrentLinkedQueue<>();
         private final Map<Producer, Long> offsets = new ConcurrentHashMap<>();
         private final List<String> records = new CopyOnWriteArrayList<>();
+
+        /** The proxy whose clock the failures advance, or null for {@link #proxy}. */
+        private volatile @Nullable ScriptedProxy clock;
 
         @Override
         public StreamObserver<AppendRequest> appendSession(StreamObserver<AppendResponse> caller) {
@@ -90,7 +99,7 @@ class ProxyWriterTest {
                     }
                     if (stored == sessionFailure.stored()) {
                         failed = true;
-                        proxy.advanceClock(sessionFailure.delay());
+                        Objects.requireNonNullElse(clock, proxy).advanceClock(sessionFailure.delay());
                         caller.onError(Failures.of(sessionFailure.cause()));
                     }
                 }
@@ -122,19 +131,66 @@ class ProxyWriterTest {
 
     @Test
     void resendsToAnotherProxyIfOneDoesNotRespond() {
-        // This session would fail after its second append, so it never responds to the first.
-        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
+        stream.sessionFailures.add(NO_RESPONSE);
         try (ScriptedProxy two = new ScriptedProxy(stream, ProxyClientConfig.DEFAULT, 2)) {
-            CompletableFuture<AppendResult> append =
-                    new ProxyWriter(two.pool(), idleProducers, INFO, WriterOptions.DEFAULT).append(LogRecord.of("a"));
-            Awaiting.until("the append has arrived", () -> !stream.records.isEmpty());
-            two.call(() -> CompletableFuture.completedFuture(null));
-
-            two.advanceClock(Duration.ofSeconds(18));
-
-            assertThat(Awaiting.real(append).firstOffset()).isZero();
+            assertThat(Awaiting.real(appendUntilStall(two)).firstOffset()).isZero();
             assertThat(stream.records).containsExactly("a");
         }
+    }
+
+    @Test
+    void doesNotReturnToStalledProxyAfterBriefFailureOfAnother() {
+        stream.sessionFailures.add(NO_RESPONSE);
+        OneStream healthy = new OneStream();
+        healthy.sessionFailures.add(FAILS_AT_ONCE);
+        try (ScriptedProxy second =
+                new ScriptedProxy(healthy, ProxyClientConfig.DEFAULT, own -> List.of(proxy.address(), own))) {
+            assertThat(Awaiting.real(appendUntilStall(second)).firstOffset()).isZero();
+            assertThat(healthy.records).containsExactly("a");
+        }
+    }
+
+    @Test
+    void skipsProxyToWhichStalledSessionMayHaveBeenForwarded() {
+        OneStream owner = new OneStream();
+        owner.sessionFailures.add(FAILS_AT_ONCE);
+        OneStream healthy = new OneStream();
+        healthy.sessionFailures.add(FAILS_AT_ONCE);
+        stream.sessionFailures.add(NO_RESPONSE);
+        try (ScriptedProxy first = new ScriptedProxy(owner);
+                ScriptedProxy third = new ScriptedProxy(
+                        healthy, ProxyClientConfig.DEFAULT, own -> List.of(first.address(), proxy.address(), own))) {
+            assertThat(Awaiting.real(appendUntilStall(third)).firstOffset()).isZero();
+            assertThat(owner.records).isEmpty();
+            assertThat(healthy.records).containsExactly("a");
+        }
+    }
+
+    @Test
+    void returnsToStalledProxyWithinShortRetryTimeoutIfOtherIsDown() {
+        stream.sessionFailures.add(NO_RESPONSE);
+        OneStream failing = new OneStream();
+        ProxyClientConfig config = ProxyClientConfig.DEFAULT.toBuilder()
+                .retryTimeout(Duration.ofSeconds(4))
+                .build();
+        // The fourth failure would end the retries.
+        failing.sessionFailures.addAll(Collections.nCopies(4, new SessionFailure(0, LOST, Duration.ofSeconds(1))));
+        try (ScriptedProxy second = new ScriptedProxy(failing, config, own -> List.of(proxy.address(), own))) {
+            failing.clock = second;
+
+            assertThat(Awaiting.real(appendUntilStall(second)).firstOffset()).isZero();
+            assertThat(failing.sessionFailures).hasSize(2);
+        }
+    }
+
+    /** Appends through the pool of {@code client}, and lets the session at {@link #stream} stall. */
+    private CompletableFuture<AppendResult> appendUntilStall(ScriptedProxy client) {
+        CompletableFuture<AppendResult> append =
+                new ProxyWriter(client.pool(), idleProducers, INFO, WriterOptions.DEFAULT).append(LogRecord.of("a"));
+        Awaiting.until("the append has arrived", () -> !stream.records.isEmpty());
+        client.call(() -> CompletableFuture.completedFuture(null));
+        client.advanceClock(Duration.ofSeconds(18));
+        return append;
     }
 
     @Test

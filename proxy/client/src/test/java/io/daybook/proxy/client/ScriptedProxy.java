@@ -12,8 +12,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A gRPC server with scripted responses, and a connection pool for it that uses a manually advanced clock. */
@@ -32,6 +34,11 @@ final class ScriptedProxy implements AutoCloseable {
 
     /** @param addresses how often the client's URI lists the server, which lets it stand for several proxies */
     ScriptedProxy(BindableService service, ProxyClientConfig config, int addresses) {
+        this(service, config, own -> Collections.nCopies(addresses, own));
+    }
+
+    /** @param addresses returns the addresses in the client's URI, given that of this server */
+    ScriptedProxy(BindableService service, ProxyClientConfig config, Function<HostPort, List<HostPort>> addresses) {
         try {
             server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(service)
@@ -40,7 +47,7 @@ final class ScriptedProxy implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        pools = new ProxyPools(Collections.nCopies(addresses, address()), config, new Clock() {
+        pools = new ProxyPools(addresses.apply(address()), config, new Clock() {
             @Override
             public long nanos() {
                 return nanos.get();
