@@ -73,6 +73,11 @@ final class ProxyPool {
         return connectionTo(addresses.get(preferred.get()));
     }
 
+    /** Returns the proxies in the client's URI. */
+    List<ProxyConnection> proxies() {
+        return addresses.stream().map(this::connectionTo).toList();
+    }
+
     /** Prefers the next proxy if {@code failed} is the preferred one. */
     void avoid(ProxyConnection failed) {
         int current = preferred.get();
@@ -82,13 +87,13 @@ final class ProxyPool {
     }
 
     /**
-     * Returns the proxy that {@code failure} names as the stream's owner. Returns the preferred proxy if the failure
-     * names none, or names {@code avoidedUrl}.
+     * Returns the proxy that {@code failure} names as the stream's owner. Returns null if the failure names none, or names {@code avoidedUrl}.
      */
-    ProxyConnection ownerOrPreferred(StreamException failure, String avoidedUrl) {
+    @Nullable
+    ProxyConnection owner(StreamException failure, String avoidedUrl) {
         StreamOwner owner = Redirects.owner(failure);
         HostPort address = owner == null || owner.address().equals(avoidedUrl) ? null : parse(owner.address());
-        return address == null ? preferredProxy() : connectionTo(address);
+        return address == null ? null : connectionTo(address);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.daybook.proxy.wire.UnaryCall;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.stub.StreamObserver;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -99,7 +100,7 @@ final class RetriedCall<T> {
         } else if (failure instanceof StreamException.Throttled) {
             retryLater(failure);
         } else if (failure instanceof StreamException.Owned) {
-            ProxyConnection owner = pool.ownerOrPreferred(failure, "");
+            ProxyConnection owner = Objects.requireNonNullElseGet(pool.owner(failure, ""), pool::preferredProxy);
             if (owner != proxy && redirects++ < REDIRECTS_MAX) {
                 attempt(owner);
             } else {

@@ -20,6 +20,7 @@ final class SessionRouter {
     private String avoidedUrl = "";
     private List<String> suspectUrls = List.of();
     private long skipUntilNanos;
+    private int skips;
 
     SessionRouter(ProxyPool pool) {
         this.pool = pool;
@@ -39,23 +40,33 @@ final class SessionRouter {
     /**
      * Records that a session at {@code proxy} has stalled.
      *
-     * @param avoidedBySession the URL that the session reported as unreachable. The session may have been forwarded
-     *     there, so that proxy is a suspect too, provided that there is a third one to use.
+     * @param avoidedBySession the URL that the session reported as unreachable, or the empty string. The session may have
+     *     been forwarded there, so that proxy is a suspect too.
      * @param retryTimeLeft how long the writer will still retry. Half of it is kept for trying the suspects again.
      */
     void onStall(ProxyConnection proxy, String avoidedBySession, Duration retryTimeLeft) {
-        suspectUrls = pool.size() > 2 ? List.of(proxy.url(), avoidedBySession) : List.of(proxy.url());
+        suspectUrls = List.of(proxy.url(), avoidedBySession);
         skipUntilNanos = pool.loop().clock().nanos() + Math.min(SKIP_MAX.toNanos(), retryTimeLeft.toNanos() / 2);
     }
 
-    /** Returns the proxy to try after {@code failure}. */
+    /** Returns the proxy to try after {@code failure}. A redirect is followed even to a suspect. */
     ProxyConnection next(StreamException failure) {
-        ProxyConnection next = pool.ownerOrPreferred(failure, avoidedUrl);
-        for (int skipped = 0; skipped <= pool.size() && isSuspect(next); skipped++) {
-            avoid(next);
-            next = pool.preferredProxy();
+        ProxyConnection owner = pool.owner(failure, avoidedUrl);
+        if (owner != null) {
+            return owner;
         }
-        return next;
+        ProxyConnection preferred = pool.preferredProxy();
+        if (!isSuspect(preferred)) {
+            return preferred;
+        }
+        // The pool's preference stays, because a suspect may be healthy, and other calls share that preference.
+        List<ProxyConnection> others =
+                pool.proxies().stream().filter(proxy -> !isSuspect(proxy)).toList();
+        if (others.isEmpty()) {
+            return preferred;
+        }
+        avoidedUrl = preferred.url();
+        return others.get(Math.floorMod(skips++, others.size()));
     }
 
     /** Forgets the failures, usually after a success. */

@@ -16,6 +16,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterOptions;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -163,6 +164,26 @@ class ProxyWriterTest {
             assertThat(Awaiting.real(appendUntilStall(third)).firstOffset()).isZero();
             assertThat(owner.records).isEmpty();
             assertThat(healthy.records).containsExactly("a");
+        }
+    }
+
+    @Test
+    void followsRedirectToSuspect() {
+        OneStream owner = new OneStream();
+        owner.sessionFailures.add(FAILS_AT_ONCE);
+        stream.sessionFailures.add(NO_RESPONSE);
+        OneStream redirecting = new OneStream();
+        try (ScriptedProxy first = new ScriptedProxy(owner);
+                ScriptedProxy third = new ScriptedProxy(
+                        redirecting,
+                        ProxyClientConfig.DEFAULT,
+                        own -> List.of(first.address(), proxy.address(), own))) {
+            StreamException owned =
+                    new StreamException.Owned(new StreamOwner("", "http://" + first.address(), 0), "owned");
+            redirecting.sessionFailures.add(new SessionFailure(0, owned, Duration.ZERO));
+
+            assertThat(Awaiting.real(appendUntilStall(third)).firstOffset()).isZero();
+            assertThat(owner.records).containsExactly("a");
         }
     }
 
