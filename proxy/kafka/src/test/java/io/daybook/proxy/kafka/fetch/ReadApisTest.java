@@ -149,6 +149,25 @@ class ReadApisTest {
     }
 
     @Test
+    void listsOffsetBehindManyPartitionsThatFail() throws IOException {
+        createWith(topic, 3);
+        // The topic has only partition 0, which comes last. There are more partitions than concurrent lookups.
+        List<Integer> partitions =
+                IntStream.range(0, 200).map(i -> 199 - i).boxed().toList();
+
+        List<ListOffsetsPartitionResponse> results =
+                client.listOffsets(topic, partitions, ListOffsetsRequest.LATEST_TIMESTAMP);
+
+        assertThat(results)
+                .extracting(ListOffsetsPartitionResponse::partitionIndex)
+                .isEqualTo(partitions);
+        assertThat(results.subList(0, 199))
+                .extracting(result -> Errors.forCode(result.errorCode()))
+                .containsOnly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThat(results.get(199).offset()).isEqualTo(3);
+    }
+
+    @Test
     void waitsAtTheTailForMinBytes() throws IOException {
         direct.create(topic).join();
         PartitionData empty = client.fetch(topic, 0);

@@ -116,11 +116,16 @@ final class WireClient implements AutoCloseable {
     }
 
     ListOffsetsPartitionResponse listOffset(String topic, long timestamp) throws IOException {
-        ListOffsetsTopic wanted = new ListOffsetsTopic()
-                .setName(topic)
-                .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(timestamp)));
+        return listOffsets(topic, List.of(0), timestamp).get(0);
+    }
+
+    List<ListOffsetsPartitionResponse> listOffsets(String topic, List<Integer> partitions, long timestamp)
+            throws IOException {
+        ListOffsetsTopic wanted = new ListOffsetsTopic().setName(topic);
+        partitions.forEach(index -> wanted.partitions()
+                .add(new ListOffsetsPartition().setPartitionIndex(index).setTimestamp(timestamp)));
         send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(wanted)), 6);
-        return ((ListOffsetsResponse) receive()).topics().get(0).partitions().get(0);
+        return ((ListOffsetsResponse) receive()).topics().get(0).partitions();
     }
 
     DeleteRecordsPartitionResult deleteRecords(String topic, long before) throws IOException {
