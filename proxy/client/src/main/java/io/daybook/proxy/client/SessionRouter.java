@@ -49,7 +49,7 @@ final class SessionRouter {
         skipUntilNanos = pool.loop().clock().nanos() + Math.min(SKIP_MAX.toNanos(), retryTimeLeft.toNanos() / 2);
     }
 
-    /** Returns the proxy to try after {@code failure}. A redirect is followed even to a suspect. */
+    /** Returns the proxy to try after {@code failure}. Suspicion has no effect on redirects. */
     ProxyConnection next(StreamException failure) {
         ProxyConnection owner = pool.owner(failure, avoidedUrl);
         if (owner != null) {
@@ -62,11 +62,7 @@ final class SessionRouter {
         // The pool's preference stays, because a suspect may be healthy, and other calls share that preference.
         List<ProxyConnection> others =
                 pool.proxies().stream().filter(proxy -> !isSuspect(proxy)).toList();
-        if (others.isEmpty()) {
-            return preferred;
-        }
-        avoidedUrl = preferred.url();
-        return others.get(Math.floorMod(skips++, others.size()));
+        return others.isEmpty() ? preferred : others.get(Math.floorMod(skips++, others.size()));
     }
 
     /** Forgets the failures, usually after a success. */

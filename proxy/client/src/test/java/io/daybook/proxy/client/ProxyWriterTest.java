@@ -148,6 +148,10 @@ class ProxyWriterTest {
                 new ScriptedProxy(healthy, ProxyClientConfig.DEFAULT, own -> List.of(proxy.address(), own))) {
             assertThat(Awaiting.real(appendUntilStall(second)).firstOffset()).isZero();
             assertThat(healthy.records).containsExactly("a");
+            assertThat(second.call(() -> CompletableFuture.completedFuture(
+                            second.pool().preferredProxy().url())))
+                    .as("the skip does not change the preference that other calls share")
+                    .endsWith(proxy.address().toString());
         }
     }
 
