@@ -68,6 +68,7 @@ class ProxyWriterTest {
         private final Queue<SessionFailure> sessionFailures = new ConcurrentLinkedQueue<>();
         private final Map<Producer, Long> offsets = new ConcurrentHashMap<>();
         private final List<String> records = new CopyOnWriteArrayList<>();
+        private final List<String> avoidedUrls = new CopyOnWriteArrayList<>();
 
         /** The proxy whose clock the failures advance, or null for {@link #proxy}. */
         private volatile @Nullable ScriptedProxy clock;
@@ -85,8 +86,11 @@ class ProxyWriterTest {
                     if (failed) {
                         return;
                     }
-                    sessionFailure = begun ? sessionFailure : sessionFailures.poll();
-                    begun = true;
+                    if (!begun) {
+                        begun = true;
+                        sessionFailure = sessionFailures.poll();
+                        avoidedUrls.add(request.getAvoid());
+                    }
                     if (sessionFailure == null || sessionFailure.stored() > 0) {
                         long offset = offsets.computeIfAbsent(request.getProducer(), number -> store(request));
                         if (sessionFailure == null) {
@@ -152,6 +156,9 @@ class ProxyWriterTest {
                             second.pool().preferredProxy().url())))
                     .as("the skip does not change the preference that other calls share")
                     .endsWith(proxy.address().toString());
+            assertThat(healthy.avoidedUrls)
+                    .as("each session reports the proxy that failed last")
+                    .containsExactly("http://" + proxy.address(), "http://" + second.address());
         }
     }
 
