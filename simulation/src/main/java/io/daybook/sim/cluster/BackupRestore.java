@@ -110,11 +110,13 @@ final class BackupRestore {
         world.runFor(Duration.ofNanos(outageNanos));
         boolean brief = outageNanos < world.metadata().sessionTimeout().toNanos();
         long survivalPercent = brief ? 50 * random.between(0, 2) : 0;
+        // Only a bookie that still has its disks can detect the restore.
+        List<ClusterBookie> witnesses =
+                cluster.bookies().stream().filter(bookie -> !bookie.isWiped()).toList();
         world.metadata().restore(files, node -> random.between(0, 99) < survivalPercent);
         world.metadata().outage(false);
         world.runFor(untilCommand);
-        // Only a bookie that still has its disks can detect the restore.
-        tool.holdInPlace(cluster.bookies().stream()
+        tool.holdInPlace(witnesses.stream()
                 .allMatch(bookie -> bookie.isRetired() || !bookie.node().alive()));
     }
 

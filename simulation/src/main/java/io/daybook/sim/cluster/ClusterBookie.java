@@ -101,6 +101,11 @@ final class ClusterBookie {
         wiped = true;
     }
 
+    /** Returns whether the bookie has lost its disks, and has not completed a start since. */
+    boolean isWiped() {
+        return wiped;
+    }
+
     /** Removes the bookie permanently. */
     void retire() {
         retired = true;
