@@ -11,6 +11,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.StreamRef;
@@ -117,6 +118,43 @@ class StreamsInUseTest {
         world.runFor(Duration.ofMillis(200));
 
         assertThat(texts(read(reader, stream, StartPosition.head()))).containsExactly("a", "b");
+    }
+
+    @Test
+    void anOutdatedTailRejectsNoValidPosition() {
+        world.await(operator.create("t", StreamConfig.DEFAULT.withReplication(new Replication(1, 1, 1))));
+        StreamRef stream = StreamRef.named("t");
+        StreamWriter writer = world.await(operator.openWriter("t", WriterOptions.DEFAULT));
+        world.await(writer.append(LogRecord.of("a")));
+        ClusterProxy proxy = other();
+        read(proxy, stream, StartPosition.head(), 1);
+        long ledger = world.await(operator.describe("t")).segments().get(0).ledger();
+        String replaced = cluster.bookie(
+                        cluster.ledgers().get(ledger).lastFragment().bookies().get(0))
+                .node()
+                .name();
+
+        world.network().cutBoth(proxy.address(), SimWorld.METADATA);
+        world.network().cutBoth("operator", replaced);
+        world.network().reset("operator", replaced);
+        world.await(writer.append(List.of(LogRecord.of("b"), LogRecord.of("c")), AppendOptions.DEFAULT));
+        assertThat(read(proxy, stream, StartPosition.head()).tail()).isOne();
+
+        StreamService service = proxy.service();
+        StartPosition valid = StartPosition.offset(2);
+        List<CompletableFuture<?>> requests = List.of(
+                startRead(proxy, stream, valid, 0),
+                service.reads().follow(CALLER, stream, FollowQuery.of(valid, 1), memory(service)),
+                service.reads().resolve(CALLER, stream, valid));
+        assertThat(requests)
+                .allSatisfy(request ->
+                        assertThatThrownBy(() -> world.await(request)).isInstanceOf(StreamException.Unavailable.class));
+
+        world.network().healAll();
+        world.runFor(Duration.ofSeconds(10));
+        assertThat(texts(read(proxy, stream, valid))).containsExactly("c");
+        assertThatThrownBy(() -> read(proxy, stream, StartPosition.offset(4)))
+                .isInstanceOf(StreamException.OffsetBeyondTail.class);
     }
 
     private ClusterProxy other() {

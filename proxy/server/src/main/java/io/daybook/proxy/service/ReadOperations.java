@@ -1,15 +1,18 @@
 package io.daybook.proxy.service;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,8 +46,9 @@ public final class ReadOperations {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
             return view(stream)
-                    .thenCompose(
-                            view -> new PageReader(view.stream(), query, memory, serving, turns, cleanup).read(view));
+                    .thenCompose(view -> new PageReader(view.stream(), query, memory, serving, turns, cleanup)
+                            .read(view)
+                            .exceptionallyCompose(failure -> reject(view, query.from(), failure)));
         });
     }
 
@@ -69,11 +73,41 @@ public final class ReadOperations {
             return view(stream)
                     .thenCompose(view -> serving.tails()
                             .open(view.stream(), query.from(), query.options(), memory)
+                            .exceptionallyCompose(failure -> reject(view, query.from(), failure))
                             .thenApply(reader -> {
                                 cleanup.add(reader);
                                 return new LiveReader(view.stream(), reader, limit, query.bytesMax(), end(view, query));
                             }));
         });
+    }
+
+    private <T> CompletableFuture<T> reject(View view, StartPosition from, Throwable failure) {
+        // A read also fails in this way if only its minimum offset is beyond the tail.
+        boolean startIsBeyondTail = TailWait.isBeyondTail(failure, from)
+                && from.value() > ((StreamException.OffsetBeyondTail) Futures.cause(failure)).actual();
+        return startIsBeyondTail
+                ? confirmBeyondTail(view.stream(), from.value())
+                        .thenCompose(confirmed -> CompletableFuture.failedFuture(failure))
+                : CompletableFuture.failedFuture(failure);
+    }
+
+    /**
+     * Checks with the metadata store that an offset is beyond the tail of a {@link #stream}, and otherwise fails with
+     * Unavailable. A consumer gives up its position when it is rejected, so the cached tail must not decide that: it can
+     * come from bookies that the writer has replaced.
+     */
+    public CompletableFuture<Void> confirmBeyondTail(LogStream stream, long offset) {
+        return serving.namespace().stream(stream.name(), stream.id(), OptionalLong.empty())
+                .tail()
+                .thenAccept(tail -> {
+                    if (offset <= tail) {
+                        throw new StreamException.Unavailable(
+                                StreamException.Outcome.NOT_APPLIED,
+                                "offset %d of stream %s exists, but this proxy cannot read it yet; retry the request"
+                                        .formatted(offset, stream.name()),
+                                null);
+                    }
+                });
     }
 
     private static long end(View view, FollowQuery query) {
@@ -106,7 +140,8 @@ public final class ReadOperations {
                 Action.READ,
                 stream,
                 cleanup -> view(stream)
-                        .thenCompose(view -> view.openReader(position, ReaderOptions.DEFAULT))
+                        .thenCompose(view -> view.openReader(position, ReaderOptions.DEFAULT)
+                                .exceptionallyCompose(failure -> reject(view, position, failure)))
                         .thenApply(reader -> {
                             try (reader) {
                                 return reader.position();

@@ -144,11 +144,17 @@ final class PartitionReader implements CatchUpTurns.Holder {
         tail = Math.max(tail, latest.offset());
         if (buffer.end() <= latest.offset()) {
             follow();
-        } else if (latest.certain() || clock.nanos() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
-            fail(new OffsetOutOfRangeException("the offset is beyond the tail"));
+        } else if (latest.certain()) {
+            failBeyondTail();
+        } else if (clock.nanos() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
+            whenDone(components.reads().confirmBeyondTail(stream, buffer.end()), confirmed -> failBeyondTail());
         } else {
             locateLater(sinceNanos);
         }
+    }
+
+    private void failBeyondTail() {
+        fail(new OffsetOutOfRangeException("the offset is beyond the tail"));
     }
 
     private void locateLater(long sinceNanos) {
