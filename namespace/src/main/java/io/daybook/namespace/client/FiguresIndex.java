@@ -2,6 +2,7 @@ package io.daybook.namespace.client;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import io.daybook.base.cache.Caches;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is read again
  * after an event for it or its cursors. The tail of an open segment causes no event, so such a stream is queried from its bookies. If there
- * are many of those, the ones whose tail stands still are queried less and less often.
+ * are many of those, the ones whose tail stands still are queried less and less often. Reads from the metadata store
+ * are rate-limited, because a lost connection invalidates all streams at the same time.
  *
  * <p>Thread safety: confined to the main loop.
  */
@@ -44,6 +46,12 @@ final class FiguresIndex implements MetadataCache.Listener {
     private static final int OPEN_CACHED_MAX = 1_000;
 
     private static final long PAUSE_NANOS_MAX = Duration.ofMinutes(10).toNanos();
+
+    /** 200 streams per second. */
+    private static final long READ_INTERVAL_NANOS = 5_000_000;
+
+    /** This many streams can be read without a delay, so that a small namespace is not affected. */
+    private static final int READ_BURST = 1_000;
 
     /** An entry takes about 500 bytes. A larger namespace is not indexed. */
     private static final long ENTRIES_MAX = Runtime.getRuntime().maxMemory() / (4 << 10);
@@ -59,6 +67,8 @@ final class FiguresIndex implements MetadataCache.Listener {
             Caches.builder().maximumSize(CONFIGS_MAX).build();
     private MetaStore.@Nullable Watch cursors;
     private long listedEpoch;
+    // When all reads so far would have started without a burst.
+    private long readsDueNanos;
     private int open;
     private boolean warned;
 
@@ -83,6 +93,7 @@ final class FiguresIndex implements MetadataCache.Listener {
         this.cache = cache;
         this.events = events;
         this.loop = loop;
+        this.readsDueNanos = loop.clock().nanos();
         this.expiry = new PeriodicTask(loop, "the expiry of the figures of streams", UNUSED_TIMEOUT, () -> {
             clear();
             return loop.completed(null);
@@ -101,6 +112,15 @@ final class FiguresIndex implements MetadataCache.Listener {
         if (epoch > 0 && epoch == listedEpoch) {
             return loop.completed(List.copyOf(byName.keySet()));
         }
+        // The watches may have become active only during the listing. Without an index, all streams would be read
+        // twice.
+        return list(epoch)
+                .thenCompose(names -> epoch == 0 && events.epochWithCursors() > 0
+                        ? list(events.epochWithCursors())
+                        : loop.completed(names));
+    }
+
+    private Promise<List<String>> list(long epoch) {
         return loop.<List<String>>adopt(namespace.list("")).thenApply(names -> {
             if (epoch > 0 && cursors != null && names.size() <= ENTRIES_MAX) {
                 // Events have added the names that are newer than the listing. A read removes those that are gone.
@@ -128,9 +148,8 @@ final class FiguresIndex implements MetadataCache.Listener {
         }
         long changes = entry.changes;
         Promise<Figures> read = known != null && unchanged
-                ? loop.<StreamInfo>adopt(handle(name, known.info().id()).describe())
-                        .thenApply(info -> compact(info, known.cursors(), name, entry))
-                : read(name, entry);
+                ? describe(name, known.info().id()).thenApply(info -> compact(info, known.cursors(), name, entry))
+                : awaitRateLimit().thenCompose(admitted -> read(name, entry));
         return read.whenComplete((figures, failure) -> {
             Throwable cause = failure == null ? null : Futures.cause(failure);
             if (cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted) {
@@ -149,8 +168,20 @@ final class FiguresIndex implements MetadataCache.Listener {
                         < Math.min(PAUSE_NANOS_MAX, entry.readNanos - entry.movedNanos);
     }
 
-    private LogStream handle(String name, StreamId id) {
-        return open <= OPEN_CACHED_MAX ? cache.stream(name, id) : namespace.stream(name, id, OptionalLong.empty());
+    private Promise<StreamInfo> describe(String name, StreamId id) {
+        return open <= OPEN_CACHED_MAX
+                ? loop.adopt(cache.stream(name, id).describe())
+                : awaitRateLimit()
+                        .thenCompose(admitted -> loop.<StreamInfo>adopt(
+                                namespace.stream(name, id, OptionalLong.empty()).describe()));
+    }
+
+    private Promise<Void> awaitRateLimit() {
+        long now = loop.clock().nanos();
+        long backlogNanos = Math.max(0, readsDueNanos - now);
+        readsDueNanos = now + backlogNanos + READ_INTERVAL_NANOS;
+        long delayNanos = backlogNanos - READ_BURST * READ_INTERVAL_NANOS;
+        return delayNanos <= 0 ? loop.completed(null) : Async.delay(loop, Duration.ofNanos(delayNanos));
     }
 
     /** The cursors are read first, so that the tail is at least as recent as their offsets. */

@@ -30,6 +30,9 @@ public final class NamespaceMetrics implements AutoCloseable {
     /** The pause after a scan is at least this many times its duration, which limits the load of a large namespace. */
     private static final int PAUSE_FACTOR = 3;
 
+    /** A very long scan has waited for a rate limit. A pause in proportion would raise the alert for outdated metrics. */
+    private static final Duration SCALED_PAUSE_MAX = Duration.ofMinutes(10);
+
     private final Namespace namespace;
     private final GroupSource groups;
     private final String name;
@@ -99,7 +102,8 @@ public final class NamespaceMetrics implements AutoCloseable {
                         // Failed streams take long because of timeouts, not because of load, and their recovery must
                         // show soon.
                         long factor = next.failedStreams() == 0 ? PAUSE_FACTOR : 0;
-                        pause = Collections.max(List.of(pause, Duration.ofNanos(factor * (endNanos - startNanos))));
+                        long scaledNanos = Math.min(factor * (endNanos - startNanos), SCALED_PAUSE_MAX.toNanos());
+                        pause = Collections.max(List.of(pause, Duration.ofNanos(scaledNanos)));
                     }
                 });
     }

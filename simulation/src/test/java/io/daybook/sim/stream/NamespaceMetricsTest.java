@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.daybook.base.metrics.Metrics;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.ConsumerGroups;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the metrics that the active janitor exports for streams, cursors and Kafka consumer groups. */
@@ -90,6 +92,22 @@ final class NamespaceMetricsTest {
                 .filter(series -> series.name().equals(name))
                 .forEach(series -> values.put(series.tags().get(series.tags().size() - 1), series.value()));
         return values;
+    }
+
+    @Test
+    void limitsTheRateAtWhichStreamsAreRead() {
+        IntStream.range(0, 2_000).forEach(i -> world.await(application.create("s" + i)));
+        MetadataCache cache = world.process("exporter").cache();
+        List<String> names = world.await(cache.names());
+
+        var reads = names.stream().map(cache::figures).toList();
+        world.sim.runFor(Duration.ofSeconds(2));
+        assertThat(reads.stream().filter(CompletableFuture::isDone).count()).isBetween(1_300L, 1_401L);
+        reads.forEach(world::await);
+
+        var cached = names.stream().map(cache::figures).toList();
+        world.sim.runFor(Duration.ofMillis(500));
+        assertThat(cached).allMatch(CompletableFuture::isDone);
     }
 
     @Test
