@@ -277,7 +277,15 @@ final class ClusterHealth {
         }
     }
 
-    private void checkZones(ZoneSurvey.Result zones) {
+    private void checkZones(ZoneSurvey.@Nullable Result zones) {
+        if (zones == null) {
+            findings.add(Finding.of(
+                            NOTE,
+                            "zones-unchecked",
+                            "The placement of copies across zones was not checked, because the ledgers could not be read in time.")
+                    .withAdvice("Try again, or use the console, which continues the check in the background.", ""));
+            return;
+        }
         if (zones.avoidable() > 0) {
             findings.add(Finding.of(WARNING, "zone-quorum", quorumInOneZone(zones, zones.avoidable()))
                     .withAdvice(

@@ -29,7 +29,7 @@ record ClusterState(
         Map<String, String> proxyErrors,
         List<ZooKeeperMember> zooKeeper,
         List<CertificateExpiry> certificates,
-        ZoneSurvey.Result zones) {
+        ZoneSurvey.@Nullable Result zones) {
     /**
      * The earliest expiry among the certificates that one process uses.
      *

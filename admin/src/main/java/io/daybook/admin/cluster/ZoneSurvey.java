@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +43,7 @@ final class ZoneSurvey {
     private final CachedValue<Void> survey;
 
     private Topology topology = Topology.UNKNOWN;
-    private Result last = Result.NONE;
+    private @Nullable Result last;
 
     /**
      * The result of a survey.
@@ -79,6 +80,8 @@ final class ZoneSurvey {
         return zones() > 1 ? survey.get() : loop.completed(null);
     }
 
+    /** Returns null if there are several zones, but no survey has completed yet. */
+    @Nullable
     Result last() {
         return zones() > 1 ? last : Result.NONE;
     }

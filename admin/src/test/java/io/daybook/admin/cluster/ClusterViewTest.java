@@ -383,6 +383,19 @@ final class ClusterViewTest {
     }
 
     @Test
+    void saysThatTheZonesAreUncheckedUntilTheLedgersHaveBeenRead() {
+        bookiesInZones("a", "a", "b", "c");
+        for (int i = 0; i < 1_000; i++) {
+            ledgerOn("b1", "b2", "b3");
+        }
+        world.network().latency("server", SimWorld.METADATA, Duration.ofMillis(25));
+
+        assertThat(zoneFindings()).extracting(Finding::kind).containsExactly("zones-unchecked");
+        world.runFor(Duration.ofSeconds(10));
+        assertThat(zoneFindings()).extracting(Finding::kind).containsExactly("zone-quorum");
+    }
+
+    @Test
     void acceptsLedgersThatSpanTheZones() {
         bookiesInZones("a", "a", "b", "c");
         ledgerOn("b1", "b3", "b4");
