@@ -6,6 +6,7 @@ import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.transport.PageQueue;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -75,9 +76,14 @@ final class ReadSession {
             } else {
                 unsent = null;
                 memory.reservation().release();
-                whenDone(reader.next(), this::onPage);
+                whenDone(reader.next().thenCompose(this::admit), this::onPage);
             }
         }
+    }
+
+    private CompletableFuture<Page> admit(Page page) {
+        return PageQueue.admit(
+                page, memory.reservation().bytes(), call.context().eventLoop().withoutContext());
     }
 
     private <T> void whenDone(CompletableFuture<T> future, Consumer<T> action) {

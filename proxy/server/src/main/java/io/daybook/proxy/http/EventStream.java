@@ -16,6 +16,7 @@ import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.CloseDelimitedResponse;
+import io.daybook.proxy.transport.PageQueue;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
@@ -181,6 +182,8 @@ final class EventStream {
         outputConsumed = false;
         memory.reservation().release();
         reader.next()
+                .thenCompose(page -> PageQueue.admit(
+                        page, memory.reservation().bytes(), context.eventLoop().withoutContext()))
                 .thenAcceptAsync(page -> send(encoder.page(page), reader.isFinished()), context.eventLoop())
                 .whenCompleteAsync(
                         (sent, failure) -> {

@@ -1,0 +1,60 @@
+package io.daybook.proxy.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class PageQueueTest {
+    private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final EventLoop thread = group.next();
+    private final List<String> steps = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+    }
+
+    @Test
+    void runsOtherTasksBetweenLargePages() {
+        onThread(() -> CompletableFuture.allOf(
+                encode("a").thenRunAsync(() -> steps.add("request"), thread), encode("b"), encode("c")));
+
+        assertThat(steps).containsExactly("a", "request", "b", "c");
+    }
+
+    @Test
+    void doesNotQueueASmallPage() {
+        assertThat(PageQueue.admit("small", PageQueue.LARGE_PAGE_BYTES - 1, thread))
+                .isCompletedWithValue("small");
+    }
+
+    @Test
+    void continuesAfterACancelledPageAndAfterItWasEmpty() {
+        onThread(() -> {
+            PageQueue.admit("cancelled", PageQueue.LARGE_PAGE_BYTES, thread).cancel(false);
+            return encode("a");
+        });
+        thread.schedule(() -> {}, 0, TimeUnit.NANOSECONDS).syncUninterruptibly();
+        onThread(() -> encode("b"));
+
+        assertThat(steps).containsExactly("a", "b");
+    }
+
+    private CompletableFuture<Void> encode(String page) {
+        return PageQueue.admit(page, PageQueue.LARGE_PAGE_BYTES, thread).thenAcceptAsync(steps::add, thread);
+    }
+
+    private void onThread(Supplier<CompletableFuture<Void>> action) {
+        CompletableFuture.supplyAsync(action, thread).join().join();
+    }
+}
