@@ -46,6 +46,9 @@ final class FairnessPart {
                 "writing a history", List.of(history), (stream, client) -> stream.append(client, HISTORY_RECORDS - 1));
 
         compare(fleet, "readers", readers(fleet));
+        // An event stream ends only at the end of a sealed stream.
+        fleet.forEach("sealing the history", List.of(history), VerifiedStream::seal);
+        compare(fleet, "event streams", eventStreams(fleet));
         compare(fleet, "writers", writers(fleet));
         System.err.println("restarting the proxies with " + RATE_LIMIT);
         cluster.restartProxies(RATE_LIMIT);
@@ -68,6 +71,13 @@ final class FairnessPart {
                 position.set(next % HISTORY_RECORDS);
             });
         });
+    }
+
+    private List<PacedClient> eventStreams(ClientFleet fleet) {
+        return greedy(
+                fleet,
+                (number, client) -> () -> new EventFollower(history, (long) number * HISTORY_RECORDS / GREEDY_CLIENTS)
+                        .replay(client, records -> greedyBytes.addAndGet(records * VerifiedStream.LARGE_RECORD_BYTES)));
     }
 
     private List<PacedClient> writers(ClientFleet fleet) {

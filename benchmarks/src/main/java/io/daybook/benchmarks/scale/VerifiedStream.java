@@ -88,6 +88,10 @@ final class VerifiedStream {
         return create(client, "{}").thenCompose(created -> append(client));
     }
 
+    CompletableFuture<?> seal(ClientConnection client) {
+        return client.send(new Call(HttpMethod.POST, path() + ":seal", JSON, "", null));
+    }
+
     /** Appends the next record, and verifies the offset that it gets. */
     CompletableFuture<?> append(ClientConnection client) {
         long offset = acknowledged;
