@@ -186,6 +186,11 @@ public final class SimMetaStore implements MetaStore {
         return requests;
     }
 
+    /** Returns the number of open watches of all kinds. */
+    public int watches() {
+        return watchers.size() + trees.size() + sessionWatches.size();
+    }
+
     /** Holds back the responses and the notifications of tree watches, as a stalled connection does. */
     public void stall(Duration time) {
         lastReply = Math.max(lastReply, world.now() + time.toNanos());

@@ -7,9 +7,11 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.RequestCosts;
 import io.daybook.namespace.RequestCosts.Request;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +52,7 @@ class RequestCostTest {
             // A list costs 2 for each bucket of names that exists, of at most 256. Later samples add buckets.
             costs.assertAtMost(
                     260, "gRPC list", i -> daybook.async().list("orders").join());
+            costs.assertAtMost(260, "HTTP list", i -> send("GET", first, "?prefix=orders", ""));
             // The second proxy starts after the takeovers, which could otherwise fence it.
             urls.add(proxies.start(ProxyConfig.DEFAULT));
             // Either proxy may own the stream by now.
@@ -58,6 +62,7 @@ class RequestCostTest {
             }
             measureHttpAdministration();
             measureGrpc(daybook.async());
+            measureGrpcAdministration(daybook.async());
         }
     }
 
@@ -89,6 +94,20 @@ class RequestCostTest {
         costs.assertFree(prefix + " read one", i -> send("GET", url, "orders/records/1", ""));
         costs.assertFree(prefix + " poll", i -> send("GET", url, "orders/records?from=tail", ""));
         costs.assertFree(prefix + " long poll", i -> send("GET", url, "orders/records?from=tail&wait=1", ""));
+        costs.assertFree(prefix + " event stream", i -> followToFirstEvent(url));
+    }
+
+    private void followToFirstEvent(String url) throws Exception {
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/v1/streams/orders/records?last=1"))
+                .header("Accept", "text/event-stream")
+                .build();
+        try (Stream<String> lines =
+                http.send(request, HttpResponse.BodyHandlers.ofLines()).body()) {
+            assertThat(lines.filter(line -> line.startsWith("data:"))
+                            .findFirst()
+                            .orElseThrow())
+                    .contains("\"offset\"");
+        }
     }
 
     private void measureHttpCursors(String prefix, String url) throws Exception {
@@ -120,6 +139,29 @@ class RequestCostTest {
                 create,
                 i -> send("POST", first, "new-" + i + ":rename", "{\"name\":\"next-" + i + "\"}"));
         costs.assertAtMost(5, "HTTP delete", create, i -> send("DELETE", first, "new-" + i, ""));
+        costs.assertAtMost(11, "HTTP txids", i -> send("GET", first, "orders:txids", ""));
+        costs.assertAtMost(4, "HTTP describe cursor", i -> send("GET", first, "orders/cursors/c", ""));
+        costs.assertAtMost(
+                4,
+                "HTTP delete cursor",
+                i -> send("PUT", first, "orders/cursors/c" + i, "{\"offset\":1}"),
+                i -> send("DELETE", first, "orders/cursors/c" + i, ""));
+        send("PUT", first, "other-0/cursors/c", "{\"offset\":0}");
+        costs.assertAtMost(5, "HTTP list of one cursor", i -> send("GET", first, "other-0/cursors", ""));
+
+        Request append = i -> send("POST", first, "new-" + i + "/records", "a");
+        Request use = i -> {
+            create.send(i);
+            append.send(i);
+        };
+        costs.assertAtMost(13, "HTTP first append", create, append);
+        costs.assertAtMost(6, "HTTP seal in use", use, i -> send("POST", first, "new-" + i + ":seal", ""));
+        costs.assertAtMost(
+                27,
+                "HTTP rename in use",
+                use,
+                i -> send("POST", first, "new-" + i + ":rename", "{\"name\":\"next-" + i + "\"}"));
+        costs.assertAtMost(25, "HTTP delete in use", use, i -> send("DELETE", first, "new-" + i, ""));
     }
 
     private void measureGrpc(Namespace namespace) throws Exception {
@@ -145,17 +187,36 @@ class RequestCostTest {
                 i -> stream.openWriter(WriterOptions.DEFAULT)
                         .thenCompose(StreamWriter::close)
                         .join());
+        follower.close();
+    }
+
+    private void measureGrpcAdministration(Namespace namespace) throws Exception {
+        LogStream stream = namespace.open("orders").join();
         costs.assertAtMost(6, "gRPC describe", i -> stream.describe().join());
         Request create = i -> namespace.create("grpc-" + i).join();
         costs.assertAtMost(12, "gRPC create", create);
         costs.assertAtMost(
                 5, "gRPC delete", create, i -> namespace.delete("grpc-" + i).join());
-        follower.close();
+        costs.assertAtMost(
+                9,
+                "gRPC rename",
+                create,
+                i -> namespace.rename("grpc-" + i, "next-" + i).join());
+        costs.assertAtMost(
+                10,
+                "gRPC truncate",
+                i -> stream.truncate(StartPosition.offset(1)).join());
+        costs.assertAtMost(19, "gRPC open, commit and release a cursor", i -> {
+            StreamCursor cursor =
+                    stream.openCursor("grpc-" + i, CursorOptions.DEFAULT).join();
+            cursor.commit(2).join();
+            cursor.release().join();
+        });
     }
 
     private void send(String method, String url, String path, String body) throws Exception {
         HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(URI.create(url + "/v1/streams/" + path))
+                HttpRequest.newBuilder(URI.create(url + "/v1/streams" + (path.startsWith("?") ? "" : "/") + path))
                         .header("Content-Type", body.startsWith("{") ? "application/json" : "text/plain")
                         .method(method, HttpRequest.BodyPublishers.ofString(body))
                         .build(),

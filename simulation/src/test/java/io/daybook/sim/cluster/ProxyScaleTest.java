@@ -1,16 +1,24 @@
 package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
@@ -117,6 +125,28 @@ class ProxyScaleTest {
     }
 
     @Test
+    void refusesFurtherFollowersButKeepsMemoryForAppends() {
+        start();
+        write("s", 1);
+        ClusterProxy proxy = cluster.proxies().get(1);
+        StreamMemory memory = service().memory().streams();
+        long taken = 0;
+        while (memory.tryFollow(StreamMemory.FOLLOWED_BYTES)) {
+            taken += StreamMemory.FOLLOWED_BYTES;
+        }
+        world.runFor(Duration.ofSeconds(1));
+
+        assertThatThrownBy(() -> longPoll(proxy, "s0", StartPosition.tail()))
+                .isInstanceOf(StreamException.Throttled.class)
+                .hasMessageContaining("memory for streams in use");
+        write("other-", 10);
+        assertThat(owned(proxy)).isGreaterThan(1);
+
+        memory.releaseFollowed(taken);
+        assertThatCode(() -> longPoll(proxy, "s0", StartPosition.tail())).doesNotThrowAnyException();
+    }
+
+    @Test
     void mergesTheLedgersOfARarelyWrittenStream() {
         start();
         write("s", 1);
@@ -139,9 +169,13 @@ class ProxyScaleTest {
         start();
         churn("first-");
         long nodes = leaves("/daybook");
+        List<Integer> watches = watches();
 
         churn("second-");
 
+        assertThat(watches()).isEqualTo(watches);
+        assertThat(cluster.proxies())
+                .allSatisfy(proxy -> assertThat(usedMemory(proxy)).isNotEmpty().containsOnly(0L));
         assertThat(leaves("/daybook")).isEqualTo(nodes);
         assertThat(cluster.ledgers()).isEmpty();
         assertThat(cluster.proxies())
@@ -150,8 +184,36 @@ class ProxyScaleTest {
 
     private void churn(String prefix) {
         write(prefix, 30);
+        for (ClusterProxy proxy : cluster.proxies()) {
+            IntStream.range(0, 30).forEach(i -> longPoll(proxy, prefix + i, StartPosition.head()));
+            IntStream.range(0, 30).forEach(i -> longPoll(proxy, prefix + i, StartPosition.tail()));
+        }
         IntStream.range(0, 30).forEach(i -> world.await(operator.delete(prefix + i)));
         world.runFor(Duration.ofMinutes(5));
+    }
+
+    private void longPoll(ClusterProxy proxy, String name, StartPosition from) {
+        try (var reservation = proxy.service().memory().responses().newReservation()) {
+            PageQuery query = new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ofMillis(50), 0);
+            world.await(proxy.service()
+                    .reads()
+                    .read(CALLER, StreamRef.named(name), query, new ResponseMemory(reservation, record -> 0)));
+        }
+    }
+
+    private List<Integer> watches() {
+        return cluster.proxies().stream()
+                .map(proxy -> proxy.node().metaStore().watches())
+                .toList();
+    }
+
+    private static List<Long> usedMemory(ClusterProxy proxy) {
+        Metrics metrics = new Metrics();
+        proxy.service().memory().register(metrics);
+        return metrics.series().stream()
+                .filter(series -> series.name().equals("daybook.proxy.memory.used.bytes"))
+                .map(Metrics.Series::value)
+                .toList();
     }
 
     /** Counts the nodes below {@code path}, except the buckets, which stay once they are created. */

@@ -7,6 +7,7 @@ import io.daybook.namespace.RequestCosts;
 import io.daybook.namespace.RequestCosts.Request;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.server.ProxyProcess;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -16,6 +17,15 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,6 +50,15 @@ class KafkaRequestCostTest {
                         .get();
                 measureRecords(costs, client, size);
                 measureAdministration(costs, admin);
+                measureMembership(costs, client);
+                costs.assertFree(
+                        "init producer id",
+                        i -> call(client, new InitProducerIdRequestData().setTransactionalId(null), 2));
+                costs.assertAtMost(
+                        20,
+                        "delete records",
+                        i -> assertThat(client.deleteRecords("t0", 1).lowWatermark())
+                                .isOne());
             }
         }
     }
@@ -67,6 +86,41 @@ class KafkaRequestCostTest {
                     .add(new FetchPartition().setPartition(i).setPartitionMaxBytes(1 << 20));
         }
         costs.assertFree("empty fetch", i -> assertThat(client.fetch(poll)).hasSize(partitions));
+    }
+
+    private static void measureMembership(RequestCosts costs, WireClient client) throws Exception {
+        JoinGroupRequestData join = new JoinGroupRequestData()
+                .setGroupId("g")
+                .setProtocolType("test")
+                .setSessionTimeoutMs(60_000)
+                .setRebalanceTimeoutMs(60_000);
+        join.protocols().add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("test"));
+        costs.assertFree("find coordinator, join, sync and heartbeat", i -> {
+            call(client, new FindCoordinatorRequestData().setKey("g"), 2);
+            JoinGroupResponseData joined = (JoinGroupResponseData) call(client, join, 3);
+            join.setMemberId(joined.memberId());
+            call(
+                    client,
+                    new SyncGroupRequestData()
+                            .setGroupId("g")
+                            .setMemberId(joined.memberId())
+                            .setGenerationId(joined.generationId()),
+                    2);
+            call(
+                    client,
+                    new HeartbeatRequestData()
+                            .setGroupId("g")
+                            .setMemberId(joined.memberId())
+                            .setGenerationId(joined.generationId()),
+                    2);
+        });
+    }
+
+    private static ApiMessage call(WireClient client, ApiMessage request, int version) throws IOException {
+        client.send(request, version);
+        AbstractResponse response = client.receive();
+        assertThat(response.errorCounts()).containsOnlyKeys(Errors.NONE);
+        return response.data();
     }
 
     private static void measureAdministration(RequestCosts costs, Admin admin) throws Exception {
