@@ -120,8 +120,8 @@ class StreamsInUseTest {
         assertThat(texts(read(reader, stream, StartPosition.head()))).containsExactly("a", "b");
     }
 
-    @Test
-    void anOutdatedTailRejectsNoValidPosition() {
+    /** Returns a proxy without the metadata store, which sees only the first of three records of the stream "t". */
+    private ClusterProxy outdatedProxy() {
         world.await(operator.create("t", StreamConfig.DEFAULT.withReplication(new Replication(1, 1, 1))));
         StreamRef stream = StreamRef.named("t");
         StreamWriter writer = world.await(operator.openWriter("t", WriterOptions.DEFAULT));
@@ -139,7 +139,26 @@ class StreamsInUseTest {
         world.network().reset("operator", replaced);
         world.await(writer.append(List.of(LogRecord.of("b"), LogRecord.of("c")), AppendOptions.DEFAULT));
         assertThat(read(proxy, stream, StartPosition.head()).tail()).isOne();
+        return proxy;
+    }
 
+    @Test
+    void servesAPositionBeyondAnOutdatedTailOnceTheMetadataStoreResponds() {
+        ClusterProxy proxy = outdatedProxy();
+        CompletableFuture<Page> last = startRead(proxy, StreamRef.named("t"), StartPosition.offset(2), 0);
+        CompletableFuture<Page> atTail = startRead(proxy, StreamRef.named("t"), StartPosition.offset(3), 0);
+        world.runFor(Duration.ofSeconds(2));
+
+        world.network().healAll();
+
+        assertThat(texts(world.await(last))).containsExactly("c");
+        assertThat(world.await(atTail).next()).isEqualTo(3);
+    }
+
+    @Test
+    void anOutdatedTailRejectsNoValidPosition() {
+        ClusterProxy proxy = outdatedProxy();
+        StreamRef stream = StreamRef.named("t");
         StreamService service = proxy.service();
         StartPosition valid = StartPosition.offset(2);
         List<CompletableFuture<?>> requests = List.of(

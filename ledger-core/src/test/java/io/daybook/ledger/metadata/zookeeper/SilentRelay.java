@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** A TCP relay between clients and a server that can drop all traffic, or only the responses, without disconnecting. */
-final class SilentRelay implements AutoCloseable {
+public final class SilentRelay implements AutoCloseable {
     private final ServerSocket listening;
     private final HostPort server;
     private final List<Socket> clients = new CopyOnWriteArrayList<>();
@@ -22,7 +22,7 @@ final class SilentRelay implements AutoCloseable {
         this.server = server;
     }
 
-    static SilentRelay to(HostPort server) throws IOException {
+    public static SilentRelay to(HostPort server) throws IOException {
         SilentRelay relay = new SilentRelay(server);
         start(relay::accept);
         return relay;
@@ -36,7 +36,7 @@ final class SilentRelay implements AutoCloseable {
         return relay;
     }
 
-    HostPort address() {
+    public HostPort address() {
         return new HostPort("127.0.0.1", listening.getLocalPort());
     }
 
@@ -44,7 +44,7 @@ final class SilentRelay implements AutoCloseable {
         silent = true;
     }
 
-    void dropResponses(boolean drop) {
+    public void dropResponses(boolean drop) {
         droppingResponses = drop;
     }
 

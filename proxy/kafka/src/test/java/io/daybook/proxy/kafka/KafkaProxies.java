@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka;
 
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.server.KafkaPortConfig;
@@ -44,8 +45,12 @@ public final class KafkaProxies implements AutoCloseable {
     }
 
     public ProxyProcess start(ProxyConfig config) {
-        ProxyProcess proxy = ProxyProcess.start(
-                new ProxyProcess.Config(SharedCluster.uri(), ClientConfig.DEFAULT, namespace, config));
+        return start(config, SharedCluster.uri());
+    }
+
+    public ProxyProcess start(ProxyConfig config, MetadataUri metadata) {
+        ProxyProcess proxy =
+                ProxyProcess.start(new ProxyProcess.Config(metadata, ClientConfig.DEFAULT, namespace, config));
         proxies.add(proxy);
         return proxy;
     }

@@ -1,22 +1,20 @@
 package io.daybook.proxy.service;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
-import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * The operations that read records. Any proxy serves them from the bookies and its {@link MetadataCache}. See {@link StreamService} for what all
@@ -27,11 +25,13 @@ public final class ReadOperations {
     private final ProxyComponents serving;
     private final Dispatcher dispatcher;
     private final ReplayTurns turns;
+    private final TailCheck tailCheck;
 
     ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
+        this.tailCheck = new TailCheck(serving.namespace());
         this.turns =
                 new ReplayTurns(serving.loops().all().size(), serving.loop().clock());
     }
@@ -45,10 +45,10 @@ public final class ReadOperations {
     public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             ServiceLimits.checkWait(query.maxWait());
-            return view(stream)
-                    .thenCompose(view -> new PageReader(view.stream(), query, memory, serving, turns, cleanup)
-                            .read(view)
-                            .exceptionallyCompose(failure -> reject(view, query.from(), failure)));
+            return startAt(
+                    stream,
+                    query.from(),
+                    view -> new PageReader(view.stream(), query, memory, serving, turns, cleanup).read(view));
         });
     }
 
@@ -70,44 +70,16 @@ public final class ReadOperations {
             Caller caller, StreamRef stream, FollowQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
             int limit = ServiceLimits.records(query.limit());
-            return view(stream)
-                    .thenCompose(view -> serving.tails()
+            return startAt(
+                    stream,
+                    query.from(),
+                    view -> serving.tails()
                             .open(view.stream(), query.from(), query.options(), memory)
-                            .exceptionallyCompose(failure -> reject(view, query.from(), failure))
                             .thenApply(reader -> {
                                 cleanup.add(reader);
                                 return new LiveReader(view.stream(), reader, limit, query.bytesMax(), end(view, query));
                             }));
         });
-    }
-
-    private <T> CompletableFuture<T> reject(View view, StartPosition from, Throwable failure) {
-        // A read also fails in this way if only its minimum offset is beyond the tail.
-        boolean startIsBeyondTail = TailWait.isBeyondTail(failure, from)
-                && from.value() > ((StreamException.OffsetBeyondTail) Futures.cause(failure)).actual();
-        return startIsBeyondTail
-                ? confirmBeyondTail(view.stream(), from.value())
-                        .thenCompose(confirmed -> CompletableFuture.failedFuture(failure))
-                : CompletableFuture.failedFuture(failure);
-    }
-
-    /**
-     * Checks with the metadata store that an offset is beyond the tail of a {@link #stream}, and otherwise fails with
-     * Unavailable. A consumer gives up its position when it is rejected, so the cached tail must not decide that: it can
-     * come from bookies that the writer has replaced.
-     */
-    public CompletableFuture<Void> confirmBeyondTail(LogStream stream, long offset) {
-        return serving.namespace().stream(stream.name(), stream.id(), OptionalLong.empty())
-                .tail()
-                .thenAccept(tail -> {
-                    if (offset <= tail) {
-                        throw new StreamException.Unavailable(
-                                StreamException.Outcome.NOT_APPLIED,
-                                "offset %d of stream %s exists, but this proxy cannot read it yet; retry the request"
-                                        .formatted(offset, stream.name()),
-                                null);
-                    }
-                });
     }
 
     private static long end(View view, FollowQuery query) {
@@ -121,6 +93,14 @@ public final class ReadOperations {
      */
     public LogStream stream(StreamRef stream) {
         return metadata.stream(stream.name(), stream.id().orElseThrow());
+    }
+
+    /**
+     * Checks with the metadata store whether an offset is beyond the tail of a {@link #stream}, whose cached tail can be
+     * outdated. Fails with Deleted or Unavailable.
+     */
+    public CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
+        return tailCheck.isBeyondTail(stream, offset);
     }
 
     /** Returns a follower of a {@link #stream} at an offset that is known to be valid. The adapter closes it. */
@@ -139,9 +119,7 @@ public final class ReadOperations {
                 caller,
                 Action.READ,
                 stream,
-                cleanup -> view(stream)
-                        .thenCompose(view -> view.openReader(position, ReaderOptions.DEFAULT)
-                                .exceptionallyCompose(failure -> reject(view, position, failure)))
+                cleanup -> startAt(stream, position, view -> view.openReader(position, ReaderOptions.DEFAULT))
                         .thenApply(reader -> {
                             try (reader) {
                                 return reader.position();
@@ -164,6 +142,11 @@ public final class ReadOperations {
     static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
         return stream.thenCompose(LogStream::describe)
                 .thenApply(info -> new TailInfo(info.tail(), OptionalLong.of(info.head()), info.sealed()));
+    }
+
+    private <T> CompletableFuture<T> startAt(
+            StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
+        return view(stream).thenCompose(view -> tailCheck.run(view, from, read));
     }
 
     private CompletableFuture<View> view(StreamRef stream) {

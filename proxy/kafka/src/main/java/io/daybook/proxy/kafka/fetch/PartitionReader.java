@@ -147,7 +147,13 @@ final class PartitionReader implements CatchUpTurns.Holder {
         } else if (latest.certain()) {
             failBeyondTail();
         } else if (clock.nanos() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
-            whenDone(components.reads().confirmBeyondTail(stream, buffer.end()), confirmed -> failBeyondTail());
+            whenDone(components.reads().isBeyondTail(stream, buffer.end()), beyond -> {
+                if (beyond) {
+                    failBeyondTail();
+                } else {
+                    locateLater(clock.nanos());
+                }
+            });
         } else {
             locateLater(sinceNanos);
         }

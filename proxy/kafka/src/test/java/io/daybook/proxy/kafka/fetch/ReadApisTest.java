@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.SilentRelay;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
@@ -327,6 +329,29 @@ class ReadApisTest {
         assertThat(error(client.fetch(fetchOf(topic, 2).setMaxWaitMs(LONG_WAIT_MILLIS))
                         .get(0)))
                 .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    }
+
+    @Test
+    @Tag("kafka")
+    void refusesNoOffsetOfADirectWriterWithoutZooKeeper() throws IOException {
+        MetadataUri uri = SharedCluster.uri();
+        try (SilentRelay relay = SilentRelay.to(uri.servers().get(0));
+                KafkaProxies proxies = new KafkaProxies();
+                WireClient isolated = new WireClient(proxies.start(
+                        KafkaProxies.CONFIG, new MetadataUri(List.of(relay.address()), uri.tree(), uri.root())));
+                Namespace writers =
+                        Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+            append(create(writers, topic), 1);
+            eventually(() -> assertThat(offsets(isolated.fetch(topic, 0))).containsExactly(0L));
+
+            relay.dropResponses(true);
+            // The wait is longer than the time that the offset has to appear.
+            List<PartitionData> unconfirmed = isolated.fetch(fetchOf(topic, 2).setMaxWaitMs(10_000));
+            relay.dropResponses(false);
+
+            assertThat(error(unconfirmed.get(0))).isIn(Errors.NONE, Errors.KAFKA_STORAGE_ERROR);
+            eventually(() -> assertThat(error(isolated.fetch(topic, 2))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE));
+        }
     }
 
     @Test
