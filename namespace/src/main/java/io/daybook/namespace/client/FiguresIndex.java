@@ -67,7 +67,7 @@ final class FiguresIndex implements MetadataCache.Listener {
             Caches.builder().maximumSize(CONFIGS_MAX).build();
     private MetaStore.@Nullable Watch cursors;
     private long listedEpoch;
-    // When all reads so far would have started without a burst.
+    // The time at which the next read could start if no burst were allowed.
     private long readsDueNanos;
     private int open;
     private boolean warned;
@@ -79,6 +79,10 @@ final class FiguresIndex implements MetadataCache.Listener {
 
         @Nullable
         Figures figures;
+
+        // The read in flight, which the metrics and the console share. A change of the stream detaches it.
+        @Nullable
+        Promise<Figures> reading;
 
         boolean open;
         long changes;
@@ -146,11 +150,16 @@ final class FiguresIndex implements MetadataCache.Listener {
         if (known != null && unchanged && (!entry.open || isResting(entry))) {
             return loop.completed(known);
         }
+        if (entry.reading != null) {
+            return entry.reading.copy();
+        }
         long changes = entry.changes;
         Promise<Figures> read = known != null && unchanged
                 ? describe(name, known.info().id()).thenApply(info -> compact(info, known.cursors(), name, entry))
                 : awaitRateLimit().thenCompose(admitted -> read(name, entry));
+        entry.reading = read;
         return read.whenComplete((figures, failure) -> {
+            entry.reading = null;
             Throwable cause = failure == null ? null : Futures.cause(failure);
             if (cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted) {
                 remove(name, entry);
@@ -243,6 +252,7 @@ final class FiguresIndex implements MetadataCache.Listener {
         Entry entry = byId.get(id);
         if (entry != null) {
             entry.changes++;
+            entry.reading = null;
         }
     }
 

@@ -101,12 +101,14 @@ final class NamespaceMetricsTest {
         List<String> names = world.await(cache.names());
 
         var reads = names.stream().map(cache::figures).toList();
+        var concurrent = names.stream().map(cache::figures).toList();
         world.sim.runFor(Duration.ofSeconds(2));
         assertThat(reads.stream().filter(CompletableFuture::isDone).count()).isBetween(1_300L, 1_401L);
         reads.forEach(world::await);
 
         var cached = names.stream().map(cache::figures).toList();
         world.sim.runFor(Duration.ofMillis(500));
+        assertThat(concurrent).allMatch(CompletableFuture::isDone);
         assertThat(cached).allMatch(CompletableFuture::isDone);
     }
 
