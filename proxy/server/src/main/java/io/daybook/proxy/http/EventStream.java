@@ -13,6 +13,7 @@ import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.LiveReader;
+import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.CloseDelimitedResponse;
@@ -147,6 +148,12 @@ final class EventStream {
         return writes.track(out);
     }
 
+    private void sendPage(Page page) {
+        if (out.isOpen()) {
+            send(encoder.page(page), reader.isFinished());
+        }
+    }
+
     private void send(byte[] events, boolean last) {
         if (!out.isOpen()) {
             return;
@@ -184,7 +191,7 @@ final class EventStream {
         reader.next()
                 .thenCompose(page -> PageQueue.admit(
                         page, memory.reservation().bytes(), context.eventLoop().withoutContext()))
-                .thenAcceptAsync(page -> send(encoder.page(page), reader.isFinished()), context.eventLoop())
+                .thenAcceptAsync(this::sendPage, context.eventLoop())
                 .whenCompleteAsync(
                         (sent, failure) -> {
                             if (failure != null && out.isOpen()) {

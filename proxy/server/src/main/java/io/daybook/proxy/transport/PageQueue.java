@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Otherwise every step of a small request would wait for one page of each follower that is catching up.
  *
  * <p>A page is queued after it has been read and leaves before it is written, so neither a slow bookie nor a slow client
- * holds up the queue. Its memory is reserved, which bounds the queue.
+ * holds up the queue. Each follower has at most one page in it.
  *
  * <p>Thread safety: {@link #admit} may be called from any thread. Each network thread has its own instance.
  */
