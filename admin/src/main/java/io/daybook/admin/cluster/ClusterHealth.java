@@ -282,7 +282,7 @@ final class ClusterHealth {
             findings.add(Finding.of(
                             NOTE,
                             "zones-unchecked",
-                            "The placement of copies across zones was not checked, because the ledgers could not be read in time.")
+                            "The placement of copies across zones was not checked, because the ledgers could not be read yet.")
                     .withAdvice("Try again, or use the console, which continues the check in the background.", ""));
             return;
         }

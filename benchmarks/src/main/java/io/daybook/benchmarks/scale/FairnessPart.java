@@ -116,10 +116,11 @@ final class FairnessPart {
                     "quiet p99, beside %d %s / alone".formatted(GREEDY_CLIENTS, kind),
                     ScaleReport.ratio(beside, alone, 99),
                     QUIET_RATIO_MAX,
-                    "%s / %s, the others got %d MB/s"
+                    "%s / %s, p50 beside them %s, the others got %d MB/s"
                             .formatted(
                                     ScaleReport.describe(beside, 99),
                                     ScaleReport.describe(alone, 99),
+                                    ScaleReport.describe(beside, 50),
                                     Math.round(megabytesPerSecond)));
         }
     }
