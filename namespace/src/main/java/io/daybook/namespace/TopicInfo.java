@@ -33,6 +33,19 @@ public record TopicInfo(String name, TopicConfig config, List<Partition> partiti
     public record Partition(
             int index, String stream, StreamId id, @Nullable StreamOwner owner) {}
 
+    /**
+     * What the metadata of partition 0 says about a topic.
+     *
+     * @param config the configuration of partition 0
+     * @param partitionCount the number of partitions
+     * @param owner the owner of partition 0, or null
+     * @hidden
+     */
+    public record FirstPartition(
+            TopicConfig config,
+            int partitionCount,
+            @Nullable StreamOwner owner) {}
+
     /** Returns the id of the topic, which is the stream id of partition 0. */
     public StreamId id() {
         return partitions.get(0).id();

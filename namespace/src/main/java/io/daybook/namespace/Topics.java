@@ -73,6 +73,9 @@ public interface Topics {
     /** Returns the topic whose partition 0 has this stream id. */
     CompletableFuture<TopicInfo> find(StreamId id);
 
+    /** Reads only partition 0 of the topic that has this name and id. */
+    CompletableFuture<TopicInfo.FirstPartition> findFirstPartition(String name, StreamId id);
+
     /** Returns the names of all topics, sorted. */
     CompletableFuture<List<String>> names();
 

@@ -30,6 +30,11 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     }
 
     @Override
+    public CompletableFuture<TopicInfo.FirstPartition> findFirstPartition(String name, StreamId id) {
+        return lifecycle.call(() -> components.topicLookups().findFirstPartition(name, id));
+    }
+
+    @Override
     public CompletableFuture<List<String>> names() {
         return lifecycle.call(() -> components
                 .names()

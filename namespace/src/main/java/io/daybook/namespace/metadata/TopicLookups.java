@@ -52,6 +52,16 @@ public final class TopicLookups {
         return describe(null, id);
     }
 
+    /** See {@link Topics#findFirstPartition}. */
+    public Promise<TopicInfo.FirstPartition> findFirstPartition(String name, StreamId id) {
+        return MetadataRetry.run(loop, "look up topic " + name, Outcome.NOT_APPLIED, () -> readFirst(name, id))
+                .thenApply(Versioned::value)
+                .thenApply(first -> new TopicInfo.FirstPartition(
+                        TopicConfigFormat.read(first),
+                        1 + TopicMetadata.furtherPartitions(first).size(),
+                        first.owner()));
+    }
+
     /** See {@link Topics#checkVacant}. */
     public Promise<Void> checkVacant(String name, int from, int to) {
         return findLeftovers(name, from, to).thenAccept(leftovers -> {});

@@ -202,10 +202,19 @@ class RequestCostTest {
                 "gRPC rename",
                 create,
                 i -> namespace.rename("grpc-" + i, "next-" + i).join());
+        Request write = i -> {
+            create.send(i);
+            send("POST", first, "grpc-" + i + "/records", "a\nb");
+        };
         costs.assertAtMost(
-                10,
+                28,
                 "gRPC truncate",
-                i -> stream.truncate(StartPosition.offset(1)).join());
+                write,
+                i -> assertThat(namespace
+                                .truncate("grpc-" + i, StartPosition.offset(1))
+                                .join()
+                                .head())
+                        .isOne());
         costs.assertAtMost(19, "gRPC open, commit and release a cursor", i -> {
             StreamCursor cursor =
                     stream.openCursor("grpc-" + i, CursorOptions.DEFAULT).join();

@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Caches the topics. The absence of a topic is not cached, so a topic that was created through another proxy is found
- * immediately. If the namespace reports all changes, a topic is read again only after a change of its name or its partition 0, and a
- * change of another partition updates only that one. Otherwise topics expire.
+ * immediately. If the namespace reports all changes, a topic is read again only after a change of its name,
+ * configuration or partition count. Any other change rereads only its partition. Otherwise topics expire.
  *
  * <p>Thread safety: thread-safe.
  */
@@ -295,8 +295,15 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         if (place == null || cached == null) {
             return;
         }
-        if (place.index() == 0 || events == null) {
+        Topic known = cached.peek();
+        // Every stream is a topic of one partition, so such a topic is read again only when a client asks for it.
+        if (events == null
+                || (place.index() == 0 && (known == null || known.partitions().size() == 1))) {
             cached.invalidate();
+            return;
+        }
+        if (place.index() == 0) {
+            cached.afterRead(() -> rereadFirstPartition(cached, place.topic(), id));
             return;
         }
         cached.afterRead(() -> events.owner(Topics.streamName(place.topic(), place.index()), id)
@@ -311,6 +318,21 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                                 owner.map(StreamOwner::address).orElse("")));
                     }
                 }));
+    }
+
+    private void rereadFirstPartition(RefreshingValue<Topic> cached, String name, StreamId id) {
+        store.findFirstPartition(name, id).whenComplete((first, failure) -> {
+            Topic known = cached.peek();
+            if (failure != null
+                    || known == null
+                    || first.partitionCount() != known.partitions().size()
+                    || !first.config().effective().equals(known.config())) {
+                cached.invalidate();
+            } else {
+                StreamOwner owner = first.owner();
+                cached.update(topic -> withOwner(topic, 0, id, owner == null ? "" : owner.address()));
+            }
+        });
     }
 
     private static Topic withOwner(Topic topic, int index, StreamId id, String owner) {

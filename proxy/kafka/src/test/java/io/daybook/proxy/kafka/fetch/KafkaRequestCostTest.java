@@ -10,6 +10,7 @@ import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -54,11 +55,14 @@ class KafkaRequestCostTest {
                 costs.assertFree(
                         "init producer id",
                         i -> call(client, new InitProducerIdRequestData().setTransactionalId(null), 2));
+                AtomicLong head = new AtomicLong();
                 costs.assertAtMost(
-                        20,
+                        27,
                         "delete records",
-                        i -> assertThat(client.deleteRecords("t0", 1).lowWatermark())
-                                .isOne());
+                        i -> client.produce("t0", 1),
+                        i -> assertThat(client.deleteRecords("t0", head.incrementAndGet())
+                                        .lowWatermark())
+                                .isEqualTo(head.get()));
             }
         }
     }
