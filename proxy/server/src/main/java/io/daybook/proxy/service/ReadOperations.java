@@ -25,13 +25,13 @@ public final class ReadOperations {
     private final ProxyComponents serving;
     private final Dispatcher dispatcher;
     private final ReplayTurns turns;
-    private final TailCheck tailCheck;
+    private final StartPositionCheck positionCheck;
 
     ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
-        this.tailCheck = new TailCheck(serving.namespace());
+        this.positionCheck = new StartPositionCheck(serving.namespace());
         this.turns =
                 new ReplayTurns(serving.loops().all().size(), serving.loop().clock());
     }
@@ -100,7 +100,7 @@ public final class ReadOperations {
      * outdated. Fails with Deleted or Unavailable.
      */
     public CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
-        return tailCheck.isBeyondTail(stream, offset);
+        return positionCheck.isBeyondTail(stream, offset);
     }
 
     /** Returns a follower of a {@link #stream} at an offset that is known to be valid. The adapter closes it. */
@@ -146,7 +146,7 @@ public final class ReadOperations {
 
     private <T> CompletableFuture<T> startAt(
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
-        return view(stream).thenCompose(view -> tailCheck.run(view, from, read));
+        return view(stream).thenCompose(view -> positionCheck.run(view, from, read));
     }
 
     private CompletableFuture<View> view(StreamRef stream) {

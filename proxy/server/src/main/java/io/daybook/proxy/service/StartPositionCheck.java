@@ -18,10 +18,10 @@ import java.util.function.Function;
  *
  * <p>Thread safety: thread-safe.
  */
-final class TailCheck {
+final class StartPositionCheck {
     private final Namespace namespace;
 
-    TailCheck(Namespace namespace) {
+    StartPositionCheck(Namespace namespace) {
         this.namespace = namespace;
     }
 
