@@ -3,6 +3,7 @@ package io.daybook.bookie.repair;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.DamagedEntries;
+import io.daybook.ledger.metadata.repair.LedgersByBookie;
 import io.daybook.ledger.placement.Topology;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -18,6 +19,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,7 +83,8 @@ final class RebalancePlan {
         Load(BookieId bookie, int weight, long capacity) {
             this.bookie = bookie;
             this.weight = Math.max(1, weight);
-            this.capacityLeft = weight == 0 ? 0 : capacity;
+            // An unlimited capacity must not overflow when a move is withdrawn.
+            this.capacityLeft = weight == 0 ? 0 : Math.min(capacity, Long.MAX_VALUE / 2);
         }
 
         double level() {
@@ -177,24 +180,61 @@ final class RebalancePlan {
     }
 
     private void planMoves(int ledger, LedgerMetadata stored) {
-        List<CopyMove> planned = new ArrayList<>(moves.get(ledger));
+        List<CopyMove> planned = moves.get(ledger);
         LedgerMetadata metadata = stored;
         for (CopyMove move : planned) {
             metadata = move.applyTo(metadata);
         }
         for (CopyMove move = nextMove(metadata); move != null; move = nextMove(metadata)) {
-            long bytes = CopyMove.bytesOn(move.from(), metadata);
+            metadata = move.applyTo(metadata);
+            account(stored, planned, -1);
+            planned = withMove(planned, move, stored, metadata);
+            account(stored, planned, 1);
+            movedInPass = true;
+        }
+        moves.set(ledger, sharedLists.computeIfAbsent(List.copyOf(planned), list -> list));
+    }
+
+    /** Adds the moves of one ledger to the loads and totals, or subtracts them if {@code sign} is -1. */
+    private void account(LedgerMetadata stored, List<CopyMove> planned, int sign) {
+        LedgerMetadata metadata = stored;
+        for (CopyMove move : planned) {
+            long bytes = sign * CopyMove.bytesOn(move.from(), metadata);
             Objects.requireNonNull(loads.get(move.from())).bytes -= bytes;
             Load target = Objects.requireNonNull(loads.get(move.to()));
             target.bytes += bytes;
-            target.capacityLeft -= CopyMove.diskBytesOn(move.from(), metadata);
+            target.capacityLeft -= sign * CopyMove.diskBytesOn(move.from(), metadata);
             bytesToMove += bytes;
-            ledgersToMove += planned.isEmpty() ? 1 : 0;
-            movedInPass = true;
-            planned.add(move);
             metadata = move.applyTo(metadata);
         }
-        moves.set(ledger, sharedLists.computeIfAbsent(List.copyOf(planned), list -> list));
+        ledgersToMove += planned.isEmpty() ? 0 : sign;
+    }
+
+    /** Adds a move. If it takes an already moved copy further or back, the two are combined where placement permits. */
+    private List<CopyMove> withMove(
+            List<CopyMove> planned, CopyMove move, LedgerMetadata stored, LedgerMetadata result) {
+        for (CopyMove earlier : planned) {
+            if (earlier.to().equals(move.from())) {
+                List<CopyMove> combined = new ArrayList<>(planned);
+                combined.set(planned.indexOf(earlier), new CopyMove(earlier.from(), move.to()));
+                combined.removeIf(each -> each.from().equals(each.to()));
+                if (leadsTo(result, stored, combined)) {
+                    return combined;
+                }
+            }
+        }
+        return Stream.concat(planned.stream(), Stream.of(move)).toList();
+    }
+
+    private boolean leadsTo(LedgerMetadata result, LedgerMetadata stored, List<CopyMove> planned) {
+        LedgerMetadata metadata = stored;
+        for (CopyMove move : planned) {
+            if (!LedgersByBookie.listsBookie(metadata, move.from()) || !move.keepsPlacement(metadata, topology)) {
+                return false;
+            }
+            metadata = move.applyTo(metadata);
+        }
+        return metadata.fragments().equals(result.fragments());
     }
 
     private @Nullable CopyMove nextMove(LedgerMetadata metadata) {

@@ -59,6 +59,23 @@ final class RebalancePlanTest {
     }
 
     @Test
+    void movesNoSmallLedgerThatALargeOneWouldPushBack() {
+        bookies("", "");
+        add(10, 1);
+        ledgers.add(open(new Replication(1, 1, 1), List.of(id(1))).withClosed(59, 105 * SIZE));
+        ledgers.add(open(new Replication(1, 1, 1), List.of(id(1))).withClosed(59, 100 * SIZE));
+
+        RebalancePlan plan = plan();
+
+        assertThat(plan.summary().balanced()).isTrue();
+        assertThat(plan.summary().bytes())
+                .isEqualTo(plan.summary().bookies().get(1).after());
+        assertThat(IntStream.range(0, ledgers.size()).mapToObj(plan::moves).flatMap(List::stream))
+                .containsOnly(new CopyMove(id(1), id(2)))
+                .hasSize(plan.summary().ledgers());
+    }
+
+    @Test
     void movesNothingIfThatOnlySwapsTheImbalance() {
         bookies("", "", "", "");
         add(1, 1, 2, 3);
@@ -156,6 +173,8 @@ final class RebalancePlanTest {
 
             for (int i = 0; i < ledgers.size(); i++) {
                 for (CopyMove move : plan.moves(i)) {
+                    assertThat(move.keepsPlacement(ledgers.get(i), Topology.of(labels)))
+                            .isTrue();
                     LedgerMetadata next = move.applyTo(ledgers.get(i));
                     assertThat(capacities.get(move.to())).isPositive();
                     assertThat(LedgersByBookie.listsBookie(next, move.from())).isFalse();
