@@ -107,6 +107,11 @@ public final class BackupFormat {
         }
     }
 
+    /** Reads only the header of a backup. Throws IOException if the file does not begin with one. */
+    public static BackupHeader readHeader(InputStream file) throws IOException {
+        return new Reader(file).header;
+    }
+
     /**
      * Reads a backup file to its end.
      *

@@ -1,5 +1,7 @@
 package io.daybook.cli.backup;
 
+import io.daybook.backup.BackupFormat;
+import io.daybook.backup.BackupHeader;
 import io.daybook.backup.BackupSummary;
 import io.daybook.backup.ClusterBackup;
 import io.daybook.base.error.FileReason;
@@ -12,6 +14,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -141,6 +144,7 @@ public final class BackupCommand extends ConnectedCommand {
                 channel.force(true);
             }
             if (overwrite) {
+                keepBackupOfAnotherCluster(saved.header(), directory);
                 Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
             } else {
                 // Without options, the move fails if the file has been created meanwhile.
@@ -152,6 +156,29 @@ public final class BackupCommand extends ConnectedCommand {
             return saved;
         } finally {
             Files.deleteIfExists(partial);
+        }
+    }
+
+    /** If a cluster is initialized by mistake after a loss, a scheduled backup must not replace the one that is needed. */
+    private void keepBackupOfAnotherCluster(BackupHeader current, Path directory) throws IOException {
+        if (!Files.exists(file)) {
+            return;
+        }
+        BackupHeader previous;
+        try (InputStream in = Files.newInputStream(file)) {
+            previous = BackupFormat.readHeader(in);
+        } catch (IOException unreadable) {
+            System.err.printf(
+                    "warning: replacing %s, which is not a readable backup: %s%n", file, FileReason.of(unreadable));
+            return;
+        }
+        if (!previous.instanceId().equals(current.instanceId())) {
+            Path kept = directory.resolve(
+                    file.getFileName() + "." + previous.started().toEpochMilli());
+            Files.move(file, kept, StandardCopyOption.ATOMIC_MOVE);
+            System.err.printf(
+                    "warning: %s was a backup of another cluster (%s), and is kept as %s%n",
+                    file, previous.instanceId(), kept);
         }
     }
 

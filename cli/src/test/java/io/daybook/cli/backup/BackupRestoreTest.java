@@ -93,6 +93,30 @@ class BackupRestoreTest {
     }
 
     @Test
+    void overwritesNoBackupOfAnotherCluster() throws IOException {
+        startCluster(0);
+        Path backups = Files.createDirectory(directory.resolve("backups"));
+        Path file = Files.createFile(backups.resolve("backup"));
+        for (int i = 0; i < 2; i++) {
+            assertThat(run("backup", file.toString(), "--overwrite").code()).isZero();
+        }
+        byte[] needed = Files.readAllBytes(file);
+        loseZooKeeper();
+        Connection.init(uri);
+
+        CommandOutcome backup = run("backup", file.toString(), "--overwrite");
+
+        assertThat(backup.code()).isZero();
+        try (Stream<Path> files = Files.list(backups)) {
+            assertThat(files.filter(each -> !each.equals(file))).singleElement().satisfies(kept -> {
+                assertThat(kept).hasBinaryContent(needed);
+                assertThat(backup.err()).contains("another cluster", kept.toString());
+            });
+        }
+        assertThat(Files.readAllBytes(file)).isNotEqualTo(needed);
+    }
+
+    @Test
     void restoresEverythingBeforeTheBackupAndAccountsForTheRest() throws Exception {
         startCluster(4);
         String file = directory.resolve("backup").toString();
