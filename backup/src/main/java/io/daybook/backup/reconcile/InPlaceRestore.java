@@ -155,7 +155,7 @@ final class InPlaceRestore {
     private static StreamException undetected() {
         return new StreamException.Invalid(
                 "no bookie has detected restored metadata; run the command again when the bookies are up,"
-                        + " or add --force if they have lost their disks or the files were copied less than a minute before the loss;"
+                        + " or stop all proxies and clients and add --force if the bookies have lost their disks or the files were copied less than a minute before the loss;"
                         + " if you have run 'daybook cluster resume-gc' since the files were restored, nothing is left to do");
     }
 
