@@ -79,6 +79,9 @@ public interface Topics {
     /** Returns the names of all topics, sorted. */
     CompletableFuture<List<String>> names();
 
+    /** Checks whether the metadata was restored, and {@code cluster resume-gc} has not been run since. */
+    CompletableFuture<Boolean> isRestoring();
+
     /** Creates a topic atomically. Fails with {@code AlreadyExists} if a stream has the name of a partition. */
     CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config);
 

@@ -43,6 +43,11 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     }
 
     @Override
+    public CompletableFuture<Boolean> isRestoring() {
+        return lifecycle.call(() -> components.topics().isRestoring());
+    }
+
+    @Override
     public CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config) {
         return lifecycle.call(() -> components.topics().create(name, partitions, config));
     }

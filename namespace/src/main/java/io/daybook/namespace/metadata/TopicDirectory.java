@@ -84,6 +84,15 @@ public final class TopicDirectory {
 
     // ---- creating and growing
 
+    /** See {@link Topics#isRestoring}. */
+    public Promise<Boolean> isRestoring() {
+        return MetadataRetry.run(
+                loop,
+                "check for a restore",
+                Outcome.NOT_APPLIED,
+                () -> new RestoreGuard(store).isCollectionStopped(loop));
+    }
+
     /** See {@link Topics#create}. */
     public Promise<TopicInfo> create(String name, int partitions, TopicConfig config) {
         Topics.checkName(name);

@@ -29,6 +29,8 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.TopicOperations;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -936,6 +938,27 @@ class RestoreTest {
         assertThat(describe().config().eventTimes()).isTrue();
         writeSegment(5, 6);
         checkRecords(0, 6);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BACKUP", "IN_PLACE"})
+    void createsNoTopicAutomaticallyUntilGarbageCollectionResumes(Source source) {
+        Runnable loss = backUp(source);
+        StreamId id = world.await(namespace.create("s", PLAIN)).id();
+        writeSegment(0, 5);
+        loss.run();
+        reconcile();
+        world.runFor(Duration.ofSeconds(10));
+        TopicOperations topics = cluster.proxies().get(0).service().topics();
+        Caller producer = Caller.unrestricted("producer");
+
+        assertThatThrownBy(() -> world.await(topics.create(producer, "s")))
+                .isInstanceOf(StreamException.NotFound.class)
+                .hasMessageContaining("resume-gc");
+
+        world.await(namespace.rename(StreamName.ofRestored(id).value(), "s"));
+        resumeCollection();
+        assertThat(world.await(topics.create(producer, "t")).partitions()).hasSize(1);
     }
 
     /** Saves the metadata. The result stops all clients, loses the metadata, and puts the saved state in its place. */

@@ -4,8 +4,10 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,6 +21,7 @@ public final class TopicOperations {
 
     private final Namespace namespace;
     private final Dispatcher dispatcher;
+    private final AtomicBoolean warnedOfRestore = new AtomicBoolean();
 
     TopicOperations(Namespace namespace, Dispatcher dispatcher) {
         this.namespace = namespace;
@@ -41,13 +44,36 @@ public final class TopicOperations {
                 .thenApply(config -> new TopicConfig(config.withEventTimes(true), TopicConfig.Cleanup.DELETE));
     }
 
-    /** Creates a topic with one partition and the default configuration. */
+    /**
+     * Creates a missing topic that a client has used, with one partition and the default configuration.
+     *
+     * <p>Fails with NotFound during a restore. The topic may then exist under another name, and an empty one would reuse its
+     * offsets and replace those of its consumer groups.
+     */
     public CompletableFuture<TopicInfo> create(Caller caller, String name) {
         return dispatcher.run(
                 caller,
                 Action.CREATE,
                 name,
-                cleanup -> defaults().thenCompose(config -> topics().create(name, 1, config)));
+                cleanup -> refuseDuringRestore(name)
+                        .thenCompose(permitted -> defaults())
+                        .thenCompose(config -> topics().create(name, 1, config)));
+    }
+
+    private CompletableFuture<Void> refuseDuringRestore(String name) {
+        return topics().isRestoring().thenAccept(restoring -> {
+            if (!restoring) {
+                warnedOfRestore.set(false);
+                return;
+            }
+            String message =
+                    "there is no topic '%s', and topics are not created automatically until 'daybook cluster resume-gc'; rename its restored stream, or create it"
+                            .formatted(name);
+            if (!warnedOfRestore.getAndSet(true)) {
+                LOG.warn("{}", message);
+            }
+            throw new StreamException.NotFound(message);
+        });
     }
 
     /** Creates a topic. */

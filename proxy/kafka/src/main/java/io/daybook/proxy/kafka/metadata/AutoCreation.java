@@ -20,7 +20,7 @@ final class AutoCreation {
 
     /**
      * Creates a topic with one partition and the defaults of the namespace, unless another client is faster. Fails with
-     * Denied if the caller may not create it.
+     * Denied if the caller may not create it, and with NotFound during a restore.
      */
     CompletableFuture<Topic> create(Caller caller, String name) {
         return service.topics()
