@@ -41,7 +41,10 @@ public final class BackupCommand extends ConnectedCommand {
     @Parameters(paramLabel = "FILE", description = "the file to create, or - for standard output")
     private Path file = Path.of("-");
 
-    @Option(names = "--overwrite", description = "replace FILE if it exists, once the new backup is complete")
+    @Option(
+            names = "--overwrite",
+            description =
+                    "replace FILE if it exists, once the new backup is complete; a file that is not a backup of this cluster is renamed instead")
     private boolean overwrite;
 
     @Option(
@@ -161,25 +164,23 @@ public final class BackupCommand extends ConnectedCommand {
 
     /** If a cluster is initialized by mistake after a loss, a scheduled backup must not replace the one that is needed. */
     private void keepBackupOfAnotherCluster(BackupHeader current, Path directory) throws IOException {
-        if (!Files.exists(file)) {
+        if (!Files.exists(file) || Files.size(file) == 0) {
             return;
         }
-        BackupHeader previous;
+        String reason;
         try (InputStream in = Files.newInputStream(file)) {
-            previous = BackupFormat.readHeader(in);
+            String cluster = BackupFormat.readHeader(in).instanceId();
+            if (cluster.equals(current.instanceId())) {
+                return;
+            }
+            reason = "it is a backup of another cluster, " + cluster;
         } catch (IOException unreadable) {
-            System.err.printf(
-                    "warning: replacing %s, which is not a readable backup: %s%n", file, FileReason.of(unreadable));
-            return;
+            reason = FileReason.of(unreadable);
         }
-        if (!previous.instanceId().equals(current.instanceId())) {
-            Path kept = directory.resolve(
-                    file.getFileName() + "." + previous.started().toEpochMilli());
-            Files.move(file, kept, StandardCopyOption.ATOMIC_MOVE);
-            System.err.printf(
-                    "warning: %s was a backup of another cluster (%s), and is kept as %s%n",
-                    file, previous.instanceId(), kept);
-        }
+        Path kept =
+                directory.resolve(file.getFileName() + "." + current.started().toEpochMilli());
+        Files.move(file, kept);
+        System.err.printf("warning: the previous %s is kept as %s: %s%n", file, kept, reason);
     }
 
     private BackupSummary save(Connection connection, OutputStream to) throws IOException {

@@ -114,6 +114,10 @@ class BackupRestoreTest {
             });
         }
         assertThat(Files.readAllBytes(file)).isNotEqualTo(needed);
+
+        Files.writeString(file, "an unknown format");
+        assertThat(run("backup", file.toString(), "--overwrite").err()).contains("is kept as");
+        assertThat(backups.toFile().list()).hasSize(3);
     }
 
     @Test
