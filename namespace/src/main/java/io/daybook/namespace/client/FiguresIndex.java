@@ -159,7 +159,9 @@ final class FiguresIndex implements MetadataCache.Listener {
                 : awaitRateLimit().thenCompose(admitted -> read(name, entry));
         entry.reading = read;
         return read.whenComplete((figures, failure) -> {
-            entry.reading = null;
+            if (read.equals(entry.reading)) {
+                entry.reading = null;
+            }
             Throwable cause = failure == null ? null : Futures.cause(failure);
             if (cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted) {
                 remove(name, entry);
