@@ -49,7 +49,7 @@ public final class SilentRelay implements AutoCloseable {
     }
 
     /** Closes the current connections. */
-    void disconnect() throws IOException {
+    public void disconnect() throws IOException {
         for (Socket client : clients) {
             client.close();
         }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.SilentRelay;
 import io.daybook.namespace.Namespace;
@@ -348,9 +349,13 @@ class ReadApisTest {
             // The wait is longer than the time that the offset has to appear.
             List<PartitionData> unconfirmed = isolated.fetch(fetchOf(topic, 2).setMaxWaitMs(10_000));
             relay.dropResponses(false);
+            relay.disconnect();
 
             assertThat(error(unconfirmed.get(0))).isIn(Errors.NONE, Errors.KAFKA_STORAGE_ERROR);
-            eventually(() -> assertThat(error(isolated.fetch(topic, 2))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE));
+            Awaiting.value(
+                    "the offset is rejected",
+                    () -> error(isolated.fetch(topic, 2)),
+                    Errors.OFFSET_OUT_OF_RANGE::equals);
         }
     }
 
