@@ -355,12 +355,18 @@ final class FragmentRepair {
                         latest = applied.written();
                     } else if (outcome instanceof CasOutcome.Conflict conflict) {
                         latest = conflict.current();
-                        if (latest.value().fragments().contains(fragment)) {
+                        if (hasSameEntries(latest.value(), job)) {
                             return commit(latest, job, result, targets);
                         }
                     }
                     return loop.<@Nullable Versioned<LedgerMetadata>>completed(latest);
                 });
+    }
+
+    /** A restore or another repair can move the end of a fragment. The copies then do not match it, and are planned again. */
+    private static boolean hasSameEntries(LedgerMetadata metadata, Job job) {
+        return EntrySpan.sealed(metadata).stream()
+                .anyMatch(span -> span.fragment().equals(job.fragment()) && span.end() == job.lastEntry() + 1);
     }
 
     private void onCommitted(Job job, Split split) {

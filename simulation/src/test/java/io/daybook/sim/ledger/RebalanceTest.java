@@ -68,6 +68,21 @@ final class RebalanceTest {
     }
 
     @Test
+    void copiesAFragmentAgainThatHasGrownDuringItsMove() {
+        Fragment whole = cluster.metadata(newest).lastFragment();
+        cluster.setFragments(newest, List.of(whole, new Fragment(ENTRIES - 1, whole.bookies())));
+        Promise<Rebalance.Result> running = start(rebalance, SLOW);
+        cluster.world.runFor(MID_COPY);
+        assertThat(onNewBookie()).isEmpty();
+
+        cluster.setFragments(newest, List.of(whole));
+        cluster.world.await(running);
+
+        assertThat(onNewBookie()).contains(newest);
+        assertBalancedAndComplete();
+    }
+
+    @Test
     void continuesAfterACrash() {
         Promise<Rebalance.Result> running = start(rebalance, SLOW);
         cluster.world.runFor(MID_COPY);

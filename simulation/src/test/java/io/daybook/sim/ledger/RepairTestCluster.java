@@ -238,6 +238,13 @@ final class RepairTestCluster {
         return world.await(metadataStore.readLinearizable(ledger, loop)).value();
     }
 
+    /** Replaces the fragments of a ledger without its repair lock, as a restore does. */
+    void setFragments(LedgerId ledger, List<Fragment> fragments) {
+        var current = world.await(metadataStore.readLinearizable(ledger, loop));
+        world.await(
+                metadataStore.compareAndSet(ledger, current.value().withFragments(fragments), current.version(), loop));
+    }
+
     MemoryBookie bookie(BookieId id) {
         return bookies.stream()
                 .filter(bookie -> bookie.id().equals(id))
