@@ -103,7 +103,7 @@ public final class SimMetadata {
     /**
      * Restores a backup. Nodes, versions and sequence counters are rolled back, and no read returns a later state
      * again. All sessions end. As in ZooKeeper, the ephemeral nodes of the backup reappear and stay for one session
-     * timeout. {@link #changes} is not rolled back, because only the simulator's checks use it and no client sees it.
+     * timeout. {@link #changes} is not rolled back, so transaction ids stay above those in the backup.
      */
     public void restore(Backup backup) {
         restore(backup, node -> false);
@@ -427,7 +427,7 @@ public final class SimMetadata {
         }
         long owner = mode == Mode.PERSISTENT ? 0 : session;
         touched.add(node);
-        node.update(change, new Node(data.clone(), 0, 0, millis(), owner));
+        node.update(change, new Node(data.clone(), 0, 0, millis(), owner, millis(), change, change));
         childrenChanged(parent, parentNow, touched);
         return node.path();
     }
@@ -444,7 +444,9 @@ public final class SimMetadata {
                         old.childrenVersion(),
                         old.createdMillis(),
                         old.ephemeralOwner(),
-                        millis()));
+                        millis(),
+                        old.createdTransaction(),
+                        change));
         return old.version() + 1;
     }
 
@@ -478,7 +480,9 @@ public final class SimMetadata {
                         was.childrenVersion() + 1,
                         was.createdMillis(),
                         was.ephemeralOwner(),
-                        was.modifiedMillis()));
+                        was.modifiedMillis(),
+                        was.createdTransaction(),
+                        was.modifiedTransaction()));
     }
 
     private SimZnode require(String path, int expectedVersion) {

@@ -68,7 +68,7 @@ final class InPlaceRestore {
     /** The files may have been copied after an earlier restore in place, and the bookies that would detect that may have lost their disks. */
     private Promise<Boolean> mustHoldAgain(boolean acceptDataLoss) {
         return store.getLinearizable(RestoreState.path(store.cluster()), loop)
-                .thenCompose(state -> hasWitness(state == null ? 0 : state.modifiedMillis()))
+                .thenCompose(state -> hasWitness(state == null ? 0 : state.modifiedTransaction()))
                 .thenCompose(witness -> {
                     if (witness) {
                         // The witness may have reported a rollback during the wait.
@@ -82,22 +82,22 @@ final class InPlaceRestore {
                 });
     }
 
-    /** Finds out whether a running bookie would have noticed a rollback to the given time on the store's clock. */
-    private Promise<Boolean> hasWitness(long millis) {
+    /** Finds out whether a running bookie would have noticed a rollback to the given transaction. */
+    private Promise<Boolean> hasWitness(long transaction) {
         return new HeartbeatRequests(store, store.cluster())
                 .responders(loop)
-                .thenCompose(running -> Async.map(loop, running, PARALLELISM, bookie -> isWitness(bookie, millis)))
+                .thenCompose(running -> Async.map(loop, running, PARALLELISM, bookie -> isWitness(bookie, transaction)))
                 .thenApply(found -> found.contains(true));
     }
 
     /** A witness has either stayed registered since then, or existed then and has never lost data. */
-    private Promise<Boolean> isWitness(RegisteredBookie bookie, long millis) {
+    private Promise<Boolean> isWitness(RegisteredBookie bookie, long transaction) {
         return store.get(new BookieRegistry(store, store.cluster()).path(bookie.id(), bookie.readOnly()), loop)
-                .thenCompose(registration -> registration != null && registration.createdMillis() <= millis
+                .thenCompose(registration -> registration != null && registration.createdTransaction() <= transaction
                         ? loop.completed(true)
                         : store.get(BookieIdentity.path(store.cluster(), bookie.id()), loop)
                                 .thenApply(node -> node != null
-                                        && node.createdMillis() <= millis
+                                        && node.createdTransaction() <= transaction
                                         && BookieIdentity.decode(node.data()).incarnation() == 1));
     }
 

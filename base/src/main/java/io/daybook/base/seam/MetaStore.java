@@ -178,6 +178,8 @@ public interface MetaStore extends AutoCloseable {
      * @param createdMillis the creation time on the store's clock, in milliseconds since the epoch
      * @param ephemeralOwner the session that owns the node, or 0 if it is persistent
      * @param modifiedMillis when the data was last written, on the store's clock
+     * @param createdTransaction the transaction that created the node; a later transaction has a higher id, whatever the clock does
+     * @param modifiedTransaction the transaction that last wrote the data
      * @hidden
      */
     record Node(
@@ -186,7 +188,20 @@ public interface MetaStore extends AutoCloseable {
             int childrenVersion,
             long createdMillis,
             long ephemeralOwner,
-            long modifiedMillis) {
+            long modifiedMillis,
+            long createdTransaction,
+            long modifiedTransaction) {
+        /** Creates a node whose transactions are unknown. */
+        public Node(
+                byte[] data,
+                int version,
+                int childrenVersion,
+                long createdMillis,
+                long ephemeralOwner,
+                long modifiedMillis) {
+            this(data, version, childrenVersion, createdMillis, ephemeralOwner, modifiedMillis, 0, 0);
+        }
+
         /** Creates a node that has not been written since its creation. */
         public Node(byte[] data, int version, int childrenVersion, long createdMillis, long ephemeralOwner) {
             this(data, version, childrenVersion, createdMillis, ephemeralOwner, createdMillis);

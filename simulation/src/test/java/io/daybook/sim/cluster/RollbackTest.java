@@ -500,6 +500,30 @@ class RollbackTest {
     }
 
     @Test
+    void repeatsARestoreAfterTheClockOfTheMetadataStoreHasGoneBack() {
+        loseSegment(5, 10);
+        world.metadata().stepClock(Duration.ofDays(-26));
+        restore();
+
+        tool.holdInPlace();
+
+        assertThat(stored().getConfig().getWriters()).isNotEqualTo(AllowedWriters.NONE_UNTIL_RECONCILED);
+    }
+
+    @Test
+    void acceptsNoWipedBookieAsAWitnessAfterTheClockHasGoneBack() {
+        loseSegment(5, 10);
+        restore();
+        SimMetadata.Backup files = world.metadata().backup();
+        rollBack(files, () -> cluster.bookies().forEach(ClusterBookie::wipe));
+        world.metadata().stepClock(Duration.ofDays(-26));
+        cluster.bookies().forEach(bookie -> bookie.node().restart());
+        world.runFor(SETTLE);
+
+        assertThatThrownBy(tool::holdInPlace).hasMessageContaining("no running bookie can rule out another rollback");
+    }
+
+    @Test
     void holdsTheStreamsOnDemandAfterASecondRollbackThatNoBookieCanDetect() {
         loseSegment(5, 10);
         restore();

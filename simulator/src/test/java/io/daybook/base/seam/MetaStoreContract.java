@@ -148,6 +148,20 @@ public abstract class MetaStoreContract {
     }
 
     @Test
+    void numbersTransactionsInOrder() {
+        String first = createNode("first", "");
+        String second = createNode("second", "");
+        await(store().cas(first, bytes("changed"), 0, loop()));
+        await(store().create(second + "/child", bytes(""), Mode.PERSISTENT, loop()));
+
+        MetaStore.Node changed = await(store().getLinearizable(first, loop()));
+        MetaStore.Node parent = await(store().getLinearizable(second, loop()));
+        assertThat(parent.createdTransaction())
+                .isStrictlyBetween(changed.createdTransaction(), changed.modifiedTransaction())
+                .isEqualTo(parent.modifiedTransaction());
+    }
+
+    @Test
     void listsChildrenInOrder() {
         String path = createNode("a", "");
         for (String name : List.of("c", "a", "b")) {

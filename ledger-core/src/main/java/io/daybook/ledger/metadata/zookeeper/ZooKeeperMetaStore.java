@@ -465,7 +465,9 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 stat.getCversion(),
                 stat.getCtime(),
                 stat.getEphemeralOwner(),
-                stat.getMtime());
+                stat.getMtime(),
+                stat.getCzxid(),
+                stat.getMzxid());
     }
 
     private static CuratorOp toCurator(Op operation, TransactionOp builder) throws Exception {
