@@ -213,7 +213,7 @@ public final class RestoreCommand extends ConnectedCommand {
         if (loadOnly) {
             System.err.println(
                     inPlace
-                            ? "held streams are unavailable until you run the command without --load-only"
+                            ? "held streams reject writers until you run the command without --load-only"
                             : "streams reject writers until you run the command without --load-only");
             return ExitCode.OK;
         }

@@ -25,6 +25,9 @@ public interface TopicCatalog {
     /** Returns all topics, sorted by name. */
     CompletableFuture<List<Topic>> all();
 
+    /** Finds out whether a metadata restore is in progress, during which a missing topic may return. */
+    CompletableFuture<Boolean> isRestoring();
+
     /** Discards what is cached about a topic, after a change or after a failure that shows the entry to be outdated. */
     void invalidate(String name);
 

@@ -49,6 +49,12 @@ final class CommittedOffsets {
         return added ? Optional.of(new Change(partition, value.topicId(), key.group(), false)) : Optional.empty();
     }
 
+    /** Returns whether the offset of a group in a partition belongs to another topic of the same name. */
+    synchronized boolean isOfOtherTopic(String group, TopicPartition partition, Uuid topicId) {
+        Committed committed = partitions.getOrDefault(partition, Map.of()).get(group);
+        return committed != null && !committed.topicId().equals(topicId);
+    }
+
     /** Returns the offsets of a partition by group, without those of an earlier topic with the same name. */
     synchronized Map<String, Long> of(Topic topic, int partition) {
         Map<String, Long> offsets = new TreeMap<>();

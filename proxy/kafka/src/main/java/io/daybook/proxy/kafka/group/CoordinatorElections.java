@@ -11,12 +11,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,6 +86,27 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
 
     private GroupShard shard(TopicPartition partition) {
         return Objects.requireNonNull(shards.get(partition.partition()), "the shard is not elected");
+    }
+
+    /**
+     * A restore can give a name back to an earlier topic. Until the restore has ended,
+     * that topic is missing for a group with offsets in its successor, which would otherwise ignore and overwrite them.
+     */
+    CompletableFuture<NamedTopics> hideSuperseded(NamedTopics topics, String group, Stream<TopicPartition> partitions) {
+        GroupShard shard = shards.get(GroupShard.indexOf(group));
+        Set<String> names = partitions
+                .filter(partition -> shard != null
+                        && topics.error(partition.topic()) == Errors.NONE
+                        && (!shard.isActive()
+                                || shard.offsets().isOfOtherTopic(group, partition, topics.id(partition.topic()))))
+                .map(TopicPartition::topic)
+                .collect(Collectors.toSet());
+        return names.isEmpty()
+                ? CompletableFuture.completedFuture(topics)
+                : catalog.isRestoring()
+                        .handle((restoring, failure) -> failure != null
+                                ? topics.withError(names, Errors.COORDINATOR_NOT_AVAILABLE)
+                                : restoring ? topics.withError(names, Errors.UNKNOWN_TOPIC_OR_PARTITION) : topics);
     }
 
     @Override

@@ -51,7 +51,7 @@ public final class GroupApis implements AutoCloseable {
         apis.add(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, withCoordinator(members::consumerHeartbeat));
         apis.add(ApiKeys.OFFSET_COMMIT, 2, 9, new OffsetCommitHandler(catalog, elections));
         apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog)::delete));
-        apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog)::fetch));
+        apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog, elections)::fetch));
         apis.add(ApiKeys.LIST_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::list));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
@@ -56,6 +57,13 @@ final class NamedTopics {
             return Errors.COORDINATOR_NOT_AVAILABLE;
         }
         throw new CompletionException(cause);
+    }
+
+    /** Returns a copy in which some topics have an error instead of their metadata. */
+    NamedTopics withError(Set<String> names, Errors error) {
+        Map<String, CompletableFuture<Lookup>> changed = new HashMap<>(lookups);
+        names.forEach(name -> changed.put(name, CompletableFuture.completedFuture(new Lookup(null, error))));
+        return new NamedTopics(changed);
     }
 
     /** Returns whether the lookup of any topic has ended with {@code error}. */

@@ -8,6 +8,8 @@ import io.daybook.proxy.service.Action;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -53,7 +55,11 @@ final class OffsetCommitHandler implements ApiHandler {
                     request.message().getErrorResponse(0, Errors.GROUP_AUTHORIZATION_FAILED.exception()));
         }
         CompletableFuture<NamedTopics> lookup = NamedTopics.lookUp(
-                catalog, request.caller(), Action.READ, data.topics().stream().map(OffsetCommitRequestTopic::name));
+                        catalog,
+                        request.caller(),
+                        Action.READ,
+                        data.topics().stream().map(OffsetCommitRequestTopic::name))
+                .thenCompose(topics -> elections.hideSuperseded(topics, data.groupId(), partitions(data)));
         CommitOrder order = request.connection().attachment(CommitOrder.class, CommitOrder::new);
         CompletableFuture<CompletableFuture<AbstractResponse>> submitted = order.submitted
                 .thenCompose(previous -> elections.coordinator())
@@ -64,6 +70,12 @@ final class OffsetCommitHandler implements ApiHandler {
                 });
         order.submitted = submitted;
         return submitted.thenCompose(response -> response);
+    }
+
+    private static Stream<TopicPartition> partitions(OffsetCommitRequestData data) {
+        return data.topics().stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .map(partition -> new TopicPartition(topic.name(), partition.partitionIndex())));
     }
 
     /** Passes on the offsets of the partitions that exist and that the caller may read. */

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
@@ -24,8 +25,10 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
  */
 final class OffsetFetchHandler {
     private final TopicCatalog catalog;
+    private final CoordinatorElections elections;
 
-    OffsetFetchHandler(TopicCatalog catalog) {
+    OffsetFetchHandler(TopicCatalog catalog, CoordinatorElections elections) {
+        this.elections = elections;
         this.catalog = catalog;
     }
 
@@ -71,30 +74,46 @@ final class OffsetFetchHandler {
     private CompletableFuture<OffsetFetchResponseGroup> fetchNamed(
             CoordinatorRequest request, OffsetFetchRequestGroup group) {
         Stream<String> names = group.topics().stream().map(OffsetFetchRequestTopics::name);
+        Stream<TopicPartition> partitions = group.topics().stream()
+                .flatMap(topic ->
+                        topic.partitionIndexes().stream().map(index -> new TopicPartition(topic.name(), index)));
         return NamedTopics.lookUp(catalog, request.caller(), Action.DESCRIBE, names)
-                .thenCompose(topics -> {
-                    // To report no offset instead would make consumers start over.
-                    if (topics.any(Errors.COORDINATOR_NOT_AVAILABLE)) {
-                        return fail(request, group, Errors.COORDINATOR_NOT_AVAILABLE);
-                    }
-                    List<OffsetFetchRequestTopics> found = new ArrayList<>();
-                    List<OffsetFetchResponseTopics> others = new ArrayList<>();
-                    for (OffsetFetchRequestTopics topic : group.topics()) {
-                        Errors error = topics.error(topic.name());
-                        if (error == Errors.NONE) {
-                            found.add(topic.setTopicId(topics.id(topic.name())));
-                        } else {
-                            others.add(
-                                    noOffsets(topic, error == Errors.UNKNOWN_TOPIC_OR_PARTITION ? Errors.NONE : error));
-                        }
-                    }
-                    return read(request, group.duplicate().setTopics(found))
-                            .thenCompose(offsets -> offsets.errorCode() != Errors.NONE.code()
-                                    ? fail(request, group, Errors.forCode(offsets.errorCode()))
-                                    : CompletableFuture.completedFuture(
-                                            offsets.setTopics(Stream.concat(offsets.topics().stream(), others.stream())
-                                                    .toList())));
-                });
+                .thenCompose(topics -> elections.hideSuperseded(topics, group.groupId(), partitions))
+                .thenCompose(topics ->
+                        errorOfMissing(topics).thenCompose(missing -> fetchFound(request, group, topics, missing)));
+    }
+
+    /** During a restore, a missing topic may return with its offsets, so the consumer must ask again instead of resetting its position. */
+    private CompletableFuture<Errors> errorOfMissing(NamedTopics topics) {
+        return topics.any(Errors.UNKNOWN_TOPIC_OR_PARTITION)
+                ? catalog.isRestoring()
+                        .handle((restoring, failure) ->
+                                failure != null || restoring ? Errors.UNSTABLE_OFFSET_COMMIT : Errors.NONE)
+                : CompletableFuture.completedFuture(Errors.NONE);
+    }
+
+    private static CompletableFuture<OffsetFetchResponseGroup> fetchFound(
+            CoordinatorRequest request, OffsetFetchRequestGroup group, NamedTopics topics, Errors missing) {
+        // To report no offset instead would make consumers start over.
+        if (topics.any(Errors.COORDINATOR_NOT_AVAILABLE)) {
+            return fail(request, group, Errors.COORDINATOR_NOT_AVAILABLE);
+        }
+        List<OffsetFetchRequestTopics> found = new ArrayList<>();
+        List<OffsetFetchResponseTopics> others = new ArrayList<>();
+        for (OffsetFetchRequestTopics topic : group.topics()) {
+            Errors error = topics.error(topic.name());
+            if (error == Errors.NONE) {
+                found.add(topic.setTopicId(topics.id(topic.name())));
+            } else {
+                others.add(noOffsets(topic, error == Errors.UNKNOWN_TOPIC_OR_PARTITION ? missing : error));
+            }
+        }
+        return read(request, group.duplicate().setTopics(found))
+                .thenCompose(offsets -> offsets.errorCode() != Errors.NONE.code()
+                        ? fail(request, group, Errors.forCode(offsets.errorCode()))
+                        : CompletableFuture.completedFuture(
+                                offsets.setTopics(Stream.concat(offsets.topics().stream(), others.stream())
+                                        .toList())));
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> read(

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the coordinator's image of the topics equal to the {@link TopicCatalog}. The coordinator assigns partitions and
- * resolves patterns from this image, and deletes the offsets of a topic that leaves it.
+ * resolves patterns from this image, and deletes the offsets of a topic that leaves it, except during a restore.
  *
  * <p>Thread safety: thread-safe. The state belongs to the executor.
  */
@@ -118,17 +118,21 @@ final class TopicImages {
                         topics -> findRemoved(
                                         topics,
                                         all ? image.topics().topicsById().values() : known(names))
-                                .thenAcceptAsync(
-                                        removed -> {
-                                            // Removals are a delta of their own, because a renamed topic is added with
-                                            // the same id.
-                                            remove(removed);
-                                            add(topics);
-                                        },
-                                        executor),
+                                .thenCompose(removed -> update(removed, topics)),
                         executor)
                 .whenCompleteAsync(
                         (updated, failure) -> onRefreshed(Time.SYSTEM.nanoseconds() - startNanos, failure), executor);
+    }
+
+    private CompletableFuture<Void> update(List<Uuid> removed, List<Topic> topics) {
+        return (removed.isEmpty() ? CompletableFuture.completedFuture(false) : catalog.isRestoring())
+                .thenAcceptAsync(
+                        restoring -> {
+                            // Removals are a delta of their own, because a renamed topic is added with the same id.
+                            remove(removed, restoring);
+                            add(topics);
+                        },
+                        executor);
     }
 
     /** Omits the topics that do not exist. */
@@ -206,10 +210,11 @@ final class TopicImages {
                         .toList());
     }
 
-    private void remove(List<Uuid> ids) {
+    /** During a restore, a topic may get its name back. An empty delta then makes the coordinator keep its offsets. */
+    private void remove(List<Uuid> ids, boolean restoring) {
         MetadataDelta delta = newDelta();
         ids.forEach(id -> delta.replay(new RemoveTopicRecord().setTopicId(id)));
-        publish(delta);
+        publish(delta, restoring ? newDelta() : delta);
     }
 
     /** Skips a topic whose name or id belongs to another topic of the image, until a later listing has removed that. */
@@ -229,14 +234,14 @@ final class TopicImages {
                 delta.replay(new PartitionRecord().setTopicId(topic.id()).setPartitionId(index));
             }
         }
-        publish(delta);
+        publish(delta, delta);
     }
 
     private MetadataDelta newDelta() {
         return new MetadataDelta.Builder().setImage(image).build();
     }
 
-    private void publish(MetadataDelta delta) {
+    private void publish(MetadataDelta delta, MetadataDelta reported) {
         if (delta.topicsDelta() == null && image.offset() >= 0) {
             return;
         }
@@ -244,7 +249,7 @@ final class TopicImages {
         // its own. Versions therefore follow the wall clock. Clock skew only delays the resolution of a pattern.
         long now = Time.SYSTEM.milliseconds();
         MetadataImage next = delta.apply(new MetadataProvenance(Math.max(image.offset() + 1, now), 0, now, true));
-        coordinator.accept(delta, next);
+        coordinator.accept(reported, next);
         image = next;
     }
 }

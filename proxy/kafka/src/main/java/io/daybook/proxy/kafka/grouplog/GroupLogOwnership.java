@@ -139,7 +139,7 @@ final class GroupLogOwnership {
     private Promise<Void> verifyOwnership(GroupLog owned) {
         return loop.<Optional<StreamOwner>>adopt(system.owner(stream.id())).thenAccept(owner -> {
             if (owned.equals(log) && (owner.isEmpty() || !owner.get().address().equals(self))) {
-                LOG.warn("another proxy has taken over the groups of stream {}", stream.name());
+                LOG.warn("this proxy has lost the groups of stream {} to another proxy or to a restore", stream.name());
                 release(owned, Duration.ZERO);
             }
         });

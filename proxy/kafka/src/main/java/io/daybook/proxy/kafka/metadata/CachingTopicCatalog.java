@@ -249,6 +249,11 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     }
 
     @Override
+    public CompletableFuture<Boolean> isRestoring() {
+        return store.isRestoring();
+    }
+
+    @Override
     public void invalidate(String name) {
         RefreshingValue<Topic> cached = topics.getIfPresent(name);
         if (cached != null) {

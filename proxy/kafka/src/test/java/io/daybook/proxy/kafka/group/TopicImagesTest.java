@@ -49,6 +49,17 @@ final class TopicImagesTest {
     }
 
     @Test
+    void reportsNoRemovalDuringARestore() {
+        start(topic("newer", 1, 1), topic("renamed", 2, 1));
+
+        catalog.restoring = true;
+        catalog.set(topic("original", 2, 1));
+
+        eventually().untilAsserted(() -> assertThat(partitions()).isEqualTo(Map.of("original", 1)));
+        assertThat(removed).isEmpty();
+    }
+
+    @Test
     void keepsATopicWhoseMetadataCannotBeRead() {
         start(topic("damaged", 1, 1));
 
@@ -105,6 +116,7 @@ final class TopicImagesTest {
     private static final class Catalog implements TopicCatalog {
         private volatile List<Topic> topics = List.of();
         private volatile StreamException missing = new StreamException.NotFound("there is no such topic");
+        private volatile boolean restoring;
         private Runnable callback = () -> {};
 
         void set(Topic... next) {
@@ -133,6 +145,11 @@ final class TopicImagesTest {
         @Override
         public CompletableFuture<List<Topic>> all() {
             return CompletableFuture.completedFuture(topics);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> isRestoring() {
+            return CompletableFuture.completedFuture(restoring);
         }
 
         @Override
