@@ -178,7 +178,7 @@ public interface MetaStore extends AutoCloseable {
      * @param createdMillis the creation time on the store's clock, in milliseconds since the epoch
      * @param ephemeralOwner the session that owns the node, or 0 if it is persistent
      * @param modifiedMillis when the data was last written, on the store's clock
-     * @param createdTransaction the transaction that created the node; a later transaction has a higher id, whatever the clock does
+     * @param createdTransaction the transaction that created the node; a later transaction has a higher id, whatever the clock does, but a rollback lets ids be used again
      * @param modifiedTransaction the transaction that last wrote the data
      * @hidden
      */

@@ -24,9 +24,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -51,6 +54,7 @@ final class Operator {
     private final SimCluster cluster;
     private final int recordBytes;
     private final SimCluster.Client client;
+    private final Set<String> repeatedDeletions = new TreeSet<>();
     private int fragmentations;
 
     Operator(SimCluster cluster, Catalog catalog) {
@@ -105,7 +109,10 @@ final class Operator {
         LogStream handle = handle(name, stream);
         untilAcknowledged("delete " + name, () -> ignoreMissing(handle.delete()));
         catalog.endChange(name, null);
-        duplicateLater(handle::delete);
+        duplicateLater(() -> {
+            repeatedDeletions.add(name);
+            handle.delete();
+        });
     }
 
     /** Renames a stream, if {@code from} is taken and {@code to} is free. */
@@ -196,7 +203,10 @@ final class Operator {
         SortedMap<String, LogStream> restored = new TreeMap<>();
         for (String name : untilAcknowledged("list", () -> client.namespace().list(""))) {
             LogStream stream =
-                    untilAcknowledged("open " + name, () -> client.namespace().open(name));
+                    untilAcknowledged("open " + name, () -> openListed(name)).orElse(null);
+            if (stream == null) {
+                continue;
+            }
             String next = wanted.get(stream.id());
             if (next == null) {
                 untilAcknowledged("delete " + name, () -> ignoreMissing(stream.delete()));
@@ -220,6 +230,17 @@ final class Operator {
             }
             catalog.endChange(name, restored.containsKey(name) ? stream : null);
         });
+    }
+
+    /** The late duplicate of a deletion that the restore has undone can remove a stream after it was listed. */
+    private CompletableFuture<Optional<LogStream>> openListed(String name) {
+        return client.namespace()
+                .open(name)
+                .thenApply(Optional::of)
+                .exceptionallyCompose(failure ->
+                        Futures.cause(failure) instanceof StreamException.NotFound && repeatedDeletions.contains(name)
+                                ? CompletableFuture.completedFuture(Optional.empty())
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /** Recovers the open segment of a stream, as {@code ledger recover} does. This fences its writer. */
