@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.group;
 
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.kafka.grouplog.GroupLog;
 import io.daybook.proxy.kafka.grouplog.GroupLogs;
@@ -94,11 +95,15 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
      */
     CompletableFuture<NamedTopics> hideSuperseded(NamedTopics topics, String group, Stream<TopicPartition> partitions) {
         GroupShard shard = shards.get(GroupShard.indexOf(group));
+        if (shard == null || !shard.isActive()) {
+            // The shard could finish loading before the coordinator gets the request.
+            return CompletableFuture.completedFuture(topics.withError(
+                    topics.found().stream().map(Topic::name).collect(Collectors.toSet()),
+                    shard == null || shard.isLost() ? Errors.NOT_COORDINATOR : Errors.COORDINATOR_LOAD_IN_PROGRESS));
+        }
         Set<String> names = partitions
-                .filter(partition -> shard != null
-                        && topics.error(partition.topic()) == Errors.NONE
-                        && (!shard.isActive()
-                                || shard.offsets().isOfOtherTopic(group, partition, topics.id(partition.topic()))))
+                .filter(partition -> topics.error(partition.topic()) == Errors.NONE
+                        && shard.offsets().isOfOtherTopic(group, partition, topics.id(partition.topic())))
                 .map(TopicPartition::topic)
                 .collect(Collectors.toSet());
         return names.isEmpty()

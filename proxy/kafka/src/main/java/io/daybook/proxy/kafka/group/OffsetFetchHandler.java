@@ -95,8 +95,11 @@ final class OffsetFetchHandler {
     private static CompletableFuture<OffsetFetchResponseGroup> fetchFound(
             CoordinatorRequest request, OffsetFetchRequestGroup group, NamedTopics topics, Errors missing) {
         // To report no offset instead would make consumers start over.
-        if (topics.any(Errors.COORDINATOR_NOT_AVAILABLE)) {
-            return fail(request, group, Errors.COORDINATOR_NOT_AVAILABLE);
+        for (Errors retriable : List.of(
+                Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE)) {
+            if (topics.any(retriable)) {
+                return fail(request, group, retriable);
+            }
         }
         List<OffsetFetchRequestTopics> found = new ArrayList<>();
         List<OffsetFetchResponseTopics> others = new ArrayList<>();
