@@ -10,8 +10,10 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * The watched metadata with which a proxy serves the streams in use without requests to the metadata store, and the
@@ -35,6 +37,13 @@ public interface MetadataCache {
 
     /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
     CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
+
+    /**
+     * Finds the names and ids of the streams that are being read and have an open segment. Does not use the metadata store.
+     *
+     * @param owners selects streams by their owner, and is called on any thread
+     */
+    CompletableFuture<Map<StreamId, String>> streamsBeingRead(Predicate<StreamOwner> owners);
 
     /**
      * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The first call starts

@@ -47,6 +47,32 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
             new DedicatedCheck(
                     "CANCELS_AFTER_RESTORE", "sim.cluster.RestoreTest", "keepsAMergeThatWasUnderWayDuringTheBackup"),
             new DedicatedCheck("PREFERS_OLDER_VERSIONS", "sim.cluster.RestoreTest", "takesTheNewestOfTwoMerges"),
+            new DedicatedCheck(
+                    "CANCELLED_IS_NOT_APPLIED",
+                    "sim.stream.ProxyFailoverTest",
+                    "resendsOnlyAppendsWithASequenceAfterAHang"),
+            new DedicatedCheck(
+                    "RESENDS_WITHOUT_SEQUENCE",
+                    "sim.stream.ProxyFailoverTest",
+                    "resendsOnlyAppendsWithASequenceAfterAHang"),
+            new DedicatedCheck(
+                    "TAIL_WITHOUT_BARRIER", "sim.stream.ProxyFailoverTest", "reportsNoStaleTailAtAFormerOwner"),
+            new DedicatedCheck(
+                    "EVICTION_ENDS_LEASE",
+                    "sim.stream.ProxyFailoverTest",
+                    "keepsTheFencedLedgerOfAnEvictedOwnerForItsLease"),
+            new DedicatedCheck(
+                    "EVICTS_WITHOUT_VERSION", "sim.stream.ProxyFailoverTest", "keepsAProxyThatOnlyItsPeersCannotReach"),
+            new DedicatedCheck(
+                    "COUNTS_OWN_PAUSE", "sim.stream.ProxyFailoverTest", "evictsNoProxyWhenAllPauseDuringAChallenge"),
+            new DedicatedCheck(
+                    "REGISTERS_IN_TWO_STEPS",
+                    "sim.stream.ProxyFailoverTest",
+                    "replacesTheRegistrationOfAnEarlierSessionAtomically"),
+            new DedicatedCheck(
+                    "EVICTS_OLDER_RELEASE", "sim.stream.ProxyFailoverTest", "neverEvictsAProxyThatWouldNotReturn"),
+            new DedicatedCheck(
+                    "KEEPS_RESPONSE_TIMEOUT", "sim.stream.ProxyFailoverTest", "evictsAtMostTwiceForPeriodicPauses"),
             new DedicatedCheck("MISSES_WIPE", "sim.ledger.DurableAuditTest", "refillsBookieWipedWhileNoAuditorRan"),
             new DedicatedCheck(
                     "COLLECTS_AFTER_RESTORE",

@@ -34,8 +34,10 @@ final class FreshSeedsTest {
             3,
             "groups",
             3,
+            "failover",
+            2,
             "cluster",
-            11);
+            9);
     private static final int PLANTED_BUGS_PERCENT = 5;
     private static final int RUNS_PER_BUG = 200;
 

@@ -119,6 +119,11 @@ public final class SimNetwork {
         return open;
     }
 
+    /** Returns whether messages from one node to another are dropped. */
+    public boolean isCut(String from, String to) {
+        return link(from, to).isCut();
+    }
+
     // ---- for the transport and the metadata
 
     SimLink link(String from, String to) {

@@ -20,9 +20,11 @@ import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.reader.StreamCache;
 import io.daybook.stream.reader.StreamCache.Snapshot;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,6 +142,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
                 .thenApply(found -> found != null && NameWithdrawal.keepsName(found.value(), name)
                         ? Optional.ofNullable(found.value().owner())
                         : Optional.<StreamOwner>empty()));
+    }
+
+    @Override
+    public CompletableFuture<Map<StreamId, String>> streamsBeingRead(Predicate<StreamOwner> owners) {
+        return lifecycle.call(() -> reads.beingRead(owners));
     }
 
     @Override

@@ -10,12 +10,14 @@ import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,26 +36,33 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     private final NamespaceLayout layout;
     private final Predicate<String> addresses;
     private final Consumer<List<Registration>> listener;
+    private final SettlingTime renewal;
     private final Loop loop;
     private final PeriodicTask refreshes;
     // The watches of the selected processes, by instance id.
     private final TreeMap<String, MetaStore.Watch> watches = new TreeMap<>();
     private final TreeSet<String> ignoredIds = new TreeSet<>();
     private @Nullable List<Registration> reported;
+    private boolean waitsForMissing;
 
     InstanceSubscription(
             MetaStore store,
             NamespaceLayout layout,
             Predicate<String> addresses,
             Consumer<List<Registration>> listener,
+            SettlingTime renewal,
             Loop loop) {
+        this.renewal = renewal;
         this.store = store;
         this.layout = layout;
         this.addresses = addresses;
         this.listener = listener;
         this.loop = loop;
-        this.refreshes =
-                new PeriodicTask(loop, "the refresh of the registered proxies", REFRESH_INTERVAL, this::refresh);
+        this.refreshes = new PeriodicTask(loop, "the refresh of the registered proxies", this::interval, this::refresh);
+    }
+
+    private Duration interval() {
+        return waitsForMissing ? renewal.remaining() : REFRESH_INTERVAL;
     }
 
     void start() {
@@ -66,6 +75,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     }
 
     private Promise<Void> refresh() {
+        waitsForMissing = false;
         return store.children(layout.instances(), loop)
                 .thenCompose(listed -> {
                     TreeSet<String> ids = new TreeSet<>(listed == null ? List.of() : listed);
@@ -75,13 +85,25 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
                             loop, List.copyOf(ids), READ_PARALLELISM, this::read);
                 })
                 .thenAccept(found -> {
-                    List<Registration> current =
-                            found.stream().filter(Objects::nonNull).toList();
+                    List<Registration> current = withReturning(
+                            found.stream().filter(Objects::nonNull).toList());
                     if (!current.equals(reported) && !refreshes.isClosed()) {
                         reported = current;
                         listener.accept(current);
                     }
                 });
+    }
+
+    /** Adds the missing processes that may be about to register in a new session. */
+    private List<Registration> withReturning(List<Registration> found) {
+        renewal.onResponse();
+        if (reported == null || renewal.remaining().isZero()) {
+            return found;
+        }
+        Map<String, Registration> all = new TreeMap<>();
+        Stream.concat(reported.stream(), found.stream()).forEach(each -> all.put(each.instanceId(), each));
+        waitsForMissing = all.size() > found.size();
+        return List.copyOf(all.values());
     }
 
     private void forgetAllExcept(Set<String> ids) {
@@ -99,7 +121,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
             if (node == null) {
                 return null;
             }
-            Registration found = Instances.registration(node);
+            Registration found = Instances.registration(id, node);
             if (!addresses.test(found.address())) {
                 ignoredIds.add(id);
                 return null;

@@ -3,21 +3,14 @@ package io.daybook.namespace.ownership;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.config.Release;
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.Entropy;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
-import io.daybook.base.seam.MetaStore.Session;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
@@ -25,16 +18,19 @@ import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.AdmissionState;
 import io.daybook.stream.metadata.proto.InstanceRecord;
+import io.daybook.stream.metadata.proto.Suspicion;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,28 +43,33 @@ import org.slf4j.LoggerFactory;
  */
 public final class Instances implements Ownership, ProcessRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(Instances.class);
-    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(200));
-    private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
     private static final Duration PUBLISH_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_PARALLELISM = 32;
+
+    /** How long this process challenges no other one after it has reconnected. */
+    private static final Duration RECONNECTION_TIME = Duration.ofSeconds(2);
+
+    /** How long a proxy with a new session waits for missing processes, because an outage may have ended all sessions. */
+    private static final Duration RENEWAL_TIME = Duration.ofSeconds(5);
+
+    private static final Duration RENEWAL_POLL_INTERVAL = Duration.ofMillis(250);
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Loop loop;
     private final String instanceId;
     private final String address;
-    private final String adminAddress;
     // The writers that are open in this process.
     private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>();
 
     private final AtomicLong holderIds = new AtomicLong();
 
-    private MetaStore.@Nullable Watch sessionWatch;
+    private final OwnRegistration own;
+    private final Challenger challenger;
 
-    private String kafkaAddress = "";
-    private boolean draining;
-    private long startedMillis;
-    private boolean closed;
+    // Starts only in a process with a subscription, which notices a new session promptly.
+    private final SettlingTime renewal;
+    private volatile boolean subscribed;
 
     /**
      * Creates an instance with a random id, which is not registered yet.
@@ -83,7 +84,18 @@ public final class Instances implements Ownership, ProcessRegistry {
         this.loop = loop;
         this.instanceId = "%016x%016x".formatted(entropy.nextLong(), entropy.nextLong());
         this.address = address;
-        this.adminAddress = adminAddress;
+        InstanceRecord record = InstanceRecord.newBuilder()
+                .setAddress(address)
+                .setNodeId(address)
+                .setAdminAddress(adminAddress)
+                .setAdmission(AdmissionState.ACCEPTING)
+                .setVersion(Release.BUILD)
+                .addAllFeatures(StreamFeature.supported())
+                .build();
+        SettlingTime reconnection = new SettlingTime(store::connectionId, RECONNECTION_TIME, loop.clock());
+        this.own = new OwnRegistration(store, layout, instanceId, record, reconnection, loop);
+        this.challenger = new Challenger(store, reconnection, loop);
+        this.renewal = new SettlingTime(store::sessionId, RENEWAL_TIME, loop.clock());
     }
 
     /**
@@ -91,18 +103,7 @@ public final class Instances implements Ownership, ProcessRegistry {
      * created within {@code timeout}.
      */
     public Promise<Void> register(Duration timeout) {
-        return Async.on(loop, () -> {
-            sessionWatch = store.watchSession(this::onSession, loop);
-            return createNode(timeout);
-        });
-    }
-
-    /** Registers this process again in a new session, because the ephemeral node expires with the old session. */
-    private void onSession(Session state) {
-        if (state == Session.RENEWED) {
-            createNode(NO_TIMEOUT)
-                    .onComplete(created -> {}, failure -> LOG.debug("cannot register this process again", failure));
-        }
+        return Async.on(loop, () -> own.register(timeout));
     }
 
     @Override
@@ -137,8 +138,18 @@ public final class Instances implements Ownership, ProcessRegistry {
                 caller,
                 () -> owner.instanceId().equals(instanceId)
                         ? caller.completed(writers.containsKey(stream))
-                        : store.getLinearizable(layout.instance(owner.instanceId()), caller)
-                                .thenApply(Objects::nonNull));
+                        : isRegistered(owner.instanceId(), caller));
+    }
+
+    private Promise<Boolean> isRegistered(String id, Loop caller) {
+        return store.getLinearizable(layout.instance(id), caller).thenCompose(node -> {
+            if (subscribed) {
+                renewal.onResponse();
+            }
+            return node != null || renewal.remaining().isZero()
+                    ? caller.completed(node != null)
+                    : Async.delay(caller, RENEWAL_POLL_INTERVAL).thenCompose(waited -> isRegistered(id, caller));
+        });
     }
 
     @Override
@@ -176,7 +187,7 @@ public final class Instances implements Ownership, ProcessRegistry {
     public static Promise<List<Registered>> registered(MetaStore store, NamespaceLayout layout, Loop loop) {
         return nodes(store, layout, loop)
                 .thenApply(nodes -> nodes.stream()
-                        .map(Instances::parse)
+                        .map(entry -> parse(entry.getValue()))
                         .map(record -> new Registered(
                                 record.getAddress(),
                                 record.getAdminAddress(),
@@ -185,27 +196,34 @@ public final class Instances implements Ownership, ProcessRegistry {
                         .toList());
     }
 
-    private static Promise<List<MetaStore.Node>> nodes(MetaStore store, NamespaceLayout layout, Loop loop) {
+    /** Reads the nodes with their instance ids. */
+    private static Promise<List<Map.Entry<String, MetaStore.Node>>> nodes(
+            MetaStore store, NamespaceLayout layout, Loop loop) {
         return store.children(layout.instances(), loop)
                 .thenCompose(ids -> Async.map(
                         loop,
                         ids == null ? List.<String>of() : ids,
                         READ_PARALLELISM,
-                        id -> store.get(layout.instance(id), loop)))
-                // A node is null if its process has ended since the listing.
-                .thenApply(nodes -> nodes.stream().filter(Objects::nonNull).toList());
+                        id -> store.get(layout.instance(id), loop)
+                                .thenApply(node -> Optional.ofNullable(node).map(found -> Map.entry(id, found)))))
+                // A node is missing if its process has ended since the listing.
+                .thenApply(nodes -> nodes.stream().flatMap(Optional::stream).toList());
     }
 
-    static Registration registration(MetaStore.Node node) {
+    static Registration registration(String id, MetaStore.Node node) {
         InstanceRecord record = parse(node);
         return new Registration(
                 record.getAddress(),
                 record.getKafkaAddress(),
                 record.getAdmission() == AdmissionState.DRAINING,
-                node.createdMillis());
+                node.createdMillis(),
+                id,
+                record.getResponseTimeoutMs() > 0,
+                record.getChallenge() == Suspicion.SILENT,
+                record.getProbation());
     }
 
-    private static InstanceRecord parse(MetaStore.Node node) {
+    static InstanceRecord parse(MetaStore.Node node) {
         try {
             return InstanceRecord.parseFrom(node.data());
         } catch (InvalidProtocolBufferException e) {
@@ -222,117 +240,48 @@ public final class Instances implements Ownership, ProcessRegistry {
 
     @Override
     public CompletableFuture<List<Registration>> registrations() {
-        return retrying("cannot list the processes", PUBLISH_TIMEOUT, () -> nodes(store, layout, loop))
-                .thenApply(nodes -> nodes.stream().map(Instances::registration).toList());
+        return own.retrying("cannot list the processes", PUBLISH_TIMEOUT, () -> nodes(store, layout, loop))
+                .thenApply(nodes -> nodes.stream()
+                        .map(entry -> registration(entry.getKey(), entry.getValue()))
+                        .toList());
     }
 
     @Override
     public Subscription subscribe(Predicate<String> addresses, Consumer<List<Registration>> listener) {
-        InstanceSubscription subscription = new InstanceSubscription(store, layout, addresses, listener, loop);
+        InstanceSubscription subscription = new InstanceSubscription(store, layout, addresses, listener, renewal, loop);
+        subscribed = true;
         subscription.start();
         return subscription;
     }
 
     @Override
     public CompletableFuture<Void> publishKafkaAddress(String next) {
-        return Async.on(loop, () -> {
-            kafkaAddress = next;
-            return updateNode(PUBLISH_TIMEOUT);
-        });
+        return Async.on(loop, () -> own.update(record -> record.setKafkaAddress(next), PUBLISH_TIMEOUT));
     }
 
     @Override
     public void publishDraining(boolean next) {
-        Async.on(loop, () -> {
-                    draining = next;
-                    return updateNode(NO_TIMEOUT);
-                })
+        AdmissionState admission = next ? AdmissionState.DRAINING : AdmissionState.ACCEPTING;
+        Async.on(loop, () -> own.update(record -> record.setAdmission(admission), OwnRegistration.NO_TIMEOUT))
                 .onComplete(updated -> {}, failure -> LOG.debug("cannot publish the state of a drain", failure));
     }
 
-    /** Writes the current state to the node. A missing node is being created in a new session, so the write waits. */
-    private Promise<Void> updateNode(Duration timeout) {
-        return retrying(
-                "this process could not update its registration",
-                timeout,
-                () -> closed
-                        ? loop.completed(null)
-                        : store.cas(layout.instance(instanceId), encode(), MetaStore.ANY_VERSION, loop)
-                                .thenRun(() -> {}));
+    @Override
+    public void allowEviction(
+            Duration responseTimeout, Supplier<CompletableFuture<Void>> responsive, Runnable onReturn) {
+        loop.run(() -> own.allowEviction(responseTimeout, responsive, onReturn));
     }
 
-    /**
-     * Deletes this process's node. Also succeeds if the deletion fails, because the node then expires with the session.
-     */
+    @Override
+    public CompletableFuture<Verdict> challenge(String id, boolean silent, BooleanSupplier stillSuspected) {
+        return own.retrying(
+                "cannot challenge a proxy",
+                Duration.ZERO,
+                () -> challenger.challenge(layout.instance(id), silent, stillSuspected));
+    }
+
+    /** Deletes this process's node. Also succeeds if the deletion fails, because the node then expires with the session. */
     public Promise<Void> close() {
-        return Async.on(loop, () -> {
-            closed = true;
-            if (sessionWatch != null) {
-                sessionWatch.close();
-            }
-            return store.delete(layout.instance(instanceId), MetaStore.ANY_VERSION, loop)
-                    .recover(MetaException.class, expiresWithSession -> null);
-        });
-    }
-
-    private Promise<Void> createNode(Duration timeout) {
-        return retrying("this process could not register", timeout, this::tryCreateNode);
-    }
-
-    private <T extends @Nullable Object> Promise<T> retrying(
-            String problem, Duration timeout, Supplier<Promise<T>> attempt) {
-        return Retry.<T>until(loop, Deadline.after(loop.clock(), timeout), BACKOFF, Instances::isRetryable, attempt)
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.NOT_APPLIED,
-                            "%s at %s: %s".formatted(problem, layout.root(), failure.getMessage()),
-                            failure);
-                });
-    }
-
-    private byte[] encode() {
-        return InstanceRecord.newBuilder()
-                .setAddress(address)
-                .setNodeId(address)
-                .setAdminAddress(adminAddress)
-                .setKafkaAddress(kafkaAddress)
-                .setAdmission(draining ? AdmissionState.DRAINING : AdmissionState.ACCEPTING)
-                .setVersion(Release.BUILD)
-                .addAllFeatures(StreamFeature.supported())
-                .setStartedMs(startedMillis)
-                .build()
-                .toByteArray();
-    }
-
-    private static boolean isRetryable(Throwable failure) {
-        return failure instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED;
-    }
-
-    private Promise<Void> tryCreateNode() {
-        if (closed) {
-            return loop.completed(null);
-        }
-        startedMillis = loop.clock().millis();
-        return store.ensure(layout.instances(), loop)
-                .thenCompose(ready -> store.create(layout.instance(instanceId), encode(), Mode.EPHEMERAL, loop))
-                .thenRun(() -> {})
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
-                                ? keepOrReplace()
-                                : loop.failed(failure));
-    }
-
-    /** Keeps an existing node of the current session. Replaces one of an earlier session, which is about to expire. */
-    private Promise<Void> keepOrReplace() {
-        String path = layout.instance(instanceId);
-        return store.getLinearizable(path, loop).thenCompose(node -> {
-            if (node == null) {
-                return tryCreateNode();
-            }
-            return node.ephemeralOwner() == store.sessionId()
-                    ? loop.completed(null)
-                    : store.delete(path, node.version(), loop).thenCompose(deleted -> tryCreateNode());
-        });
+        return Async.on(loop, own::close);
     }
 }

@@ -99,7 +99,10 @@ final class ClusterFaults {
             case 0 -> stop(server, server::kill, nanos);
             case 1 -> stop(server, server::crash, nanos);
             case 2 -> server.pause(Duration.ofNanos(nanos / 3));
-            case 3 -> world.metadata().expireSession(server.name());
+            case 3 -> {
+                world.metadata().expireSession(server.name());
+                proxy.evict();
+            }
             case 4, 5, 6 -> stepClock(skew);
             case 7, 8 -> destroy(target, nanos);
             default -> startDrain(bookie);

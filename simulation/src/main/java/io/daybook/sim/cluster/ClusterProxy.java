@@ -100,6 +100,15 @@ final class ClusterProxy {
         return response;
     }
 
+    /** Deletes the registration of this proxy without a challenge. */
+    void evict() {
+        OwnedStreams owned = streams();
+        NamespaceConfig config = cluster.namespaceConfig();
+        if (owned != null) {
+            SimProxyLinks.evict(node.world(), NamespaceLayout.of(config.streamRoot(), config.namespace()), owned);
+        }
+    }
+
     void start() {
         streams = null;
         service = null;
@@ -116,6 +125,8 @@ final class ClusterProxy {
             OwnedStreams owned = new OwnedStreams(
                     client.namespace(), Limits.idle(idleRelease), address(), links, memory.streams(), client.loops());
             SharedTails tails = new SharedTails(client.namespace(), client.loops(), memory);
+            // With a short timeout, most events of a run are pings.
+            owned.detectFailures(Duration.ofSeconds(!keepsStreams && random.below(8) == 0 ? 2 : 60));
             streams = owned;
             service = new StreamService(
                     new ProxyComponents(client.namespace(), owned, tails, client.loops()),

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 
 /**
  * One run of the leader scenario. Replicas take the log over, directly or through proxies, and sometimes a client without
- * a takeover appends to it. Replicas and proxies are paused and cut off, also for longer than every timeout, and a janitor
+ * a takeover appends to it. Replicas and proxies are paused and cut off, also for longer than every timeout, proxies are evicted, and a janitor
  * recovers the log of absent writers. {@link LeaderHistory} checks the results.
  */
 final class LeaderRun {
@@ -56,6 +56,8 @@ final class LeaderRun {
         for (String name : List.of("a", "b", "c")) {
             replicas.add(new Replica(name, sim, Daybook.of(world.process(name)).namespace(), STREAM, history));
         }
+        // With a short timeout, most events of a run are pings.
+        proxies.failureTimeout(Duration.ofSeconds(random.below(5) == 0 ? 2 : 60));
         PROXIES.forEach(proxies::restart);
         world.janitor();
         world.ledgers.cutOff(
@@ -72,7 +74,7 @@ final class LeaderRun {
     }
 
     private void step(Replica replica, String proxy, StreamRef stream) {
-        switch (random.below(16)) {
+        switch (random.below(20)) {
             case 0, 1, 2, 3, 4 -> lead(replica, stream, random.below(4) > 0);
             case 5, 6 -> replica.resign();
             case 7, 8, 9 -> cut(replica.name());
@@ -90,6 +92,14 @@ final class LeaderRun {
                 }
             }
             case 14 -> world.ledgers.breakHandles(random.flip());
+            case 15, 16 -> proxies.evict(proxy);
+            case 17 -> sim.node(proxy).pause(Duration.ofMillis(random.between(500, 8_000)));
+            case 18 ->
+                SimProxyLinks.partition(
+                        sim,
+                        proxy,
+                        PROXIES.get(1 - PROXIES.indexOf(proxy)),
+                        random.magnitude(1_000_000_000, OUTAGE_NANOS_MAX));
             default -> appendWithoutTakeover(stream);
         }
     }

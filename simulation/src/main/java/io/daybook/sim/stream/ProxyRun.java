@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of the proxy scenario. Idempotent producers send each append to a random proxy, follow redirects, and retry
- * until it is acknowledged. Readers tail the stream. Meanwhile proxies are killed, paused, drained and closed, and
+ * until it is acknowledged. Readers tail the stream. Meanwhile proxies are killed, paused, evicted, drained and closed, and
  * ledger writers fail. Then the faults end, and {@link StreamHistory} checks the results.
  */
 final class ProxyRun {
@@ -135,8 +135,9 @@ final class ProxyRun {
                     Duration idle = random.flip() ? Duration.ofMillis(300) : Duration.ofMinutes(10);
                     Limits limits = new Limits(
                             idle, random.flip() ? 0 : 5_000, random.flip() ? 0 : 10_000, random.flip() ? 0 : 4_000);
-                    OwnedStreams other =
-                            proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, links(proxy), loops));
+                    OwnedStreams owned = new OwnedStreams(namespace, limits, proxy, links(proxy), loops);
+                    owned.detectFailures(Duration.ofSeconds(2));
+                    OwnedStreams other = proxies.put(proxy, owned);
                     if (other != null) {
                         // Two instances of this proxy were starting concurrently.
                         other.close();
@@ -186,6 +187,7 @@ final class ProxyRun {
                                 start(proxy);
                             }
                         }));
+            case 9 -> ifRunning(proxy, service -> SimProxyLinks.evict(sim, world.layout(), service));
             default -> {
                 // No fault in this step.
             }

@@ -3,6 +3,7 @@ package io.daybook.sim.stream;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.Outcome;
@@ -221,6 +222,7 @@ final class SimLedgers {
     }
 
     private final class Client implements LedgerClient {
+        private final Metrics metrics = new Metrics();
         private final Loops loops;
         private final Runnable afterWrite;
 
@@ -313,6 +315,11 @@ final class SimLedgers {
             return calls.call(
                     loops.of(0),
                     () -> ledgers.keySet().stream().map(LedgerId::new).toList());
+        }
+
+        @Override
+        public Metrics metrics() {
+            return metrics;
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.daybook.sim.stream;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loops;
+import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OwnedStreams;
@@ -16,6 +17,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -39,8 +41,9 @@ final class SimProxies {
     private final TreeMap<String, Proxy> running = new TreeMap<>();
     private final TreeMap<String, Integer> starts = new TreeMap<>();
     private boolean reliable;
+    private Duration failureTimeout = Duration.ofSeconds(2);
 
-    private record Proxy(OwnedStreams owned, StreamService service) {}
+    private record Proxy(Namespace namespace, OwnedStreams owned, StreamService service) {}
 
     SimProxies(StreamWorld world, List<String> names) {
         this.world = world;
@@ -49,21 +52,61 @@ final class SimProxies {
         this.names = names;
     }
 
+    /** Sets the failure timeout of the proxies that start from now on. Zero stands for a release without evictions. */
+    void failureTimeout(Duration timeout) {
+        failureTimeout = timeout;
+    }
+
+    /** Stops losing and duplicating messages, and makes the proxies that start from now on keep idle streams. */
+    void beReliable() {
+        reliable = true;
+    }
+
+    void kill(String name) {
+        starts.merge(name, 1, Integer::sum);
+        running.remove(name);
+        if (sim.node(name).alive()) {
+            sim.node(name).kill();
+        }
+    }
+
+    /** Deletes the registration of a running proxy without a challenge. */
+    void evict(String name) {
+        OwnedStreams owned = owned(name);
+        if (owned != null) {
+            SimProxyLinks.evict(sim, world.layout(), owned);
+        }
+    }
+
+    boolean isRegistered(String name) {
+        OwnedStreams owned = owned(name);
+        return owned != null
+                && sim.metadata().node(world.layout().instance(owned.ping().instanceId())) != null;
+    }
+
+    /** Returns the namespace of a running proxy. */
+    Namespace namespace(String name) {
+        return Objects.requireNonNull(running.get(name), name).namespace();
+    }
+
     /** Starts a proxy, and kills it first if it is running or starting. */
     void restart(String name) {
-        int start = starts.merge(name, 1, Integer::sum);
-        running.remove(name);
-        if (start > 1) {
-            sim.node(name).kill();
+        if (starts.containsKey(name)) {
+            kill(name);
             sim.node(name).restart();
         }
+        int start = starts.merge(name, 1, Integer::sum);
+        Duration timeout = failureTimeout;
         Loops loops = world.loops(name);
         world.open(name)
                 .thenAccept(namespace -> loops.of(0).run(() -> {
                     SimProxyLinks links = new SimProxyLinks(
                             sim, random, name, this::owned, () -> starts.getOrDefault(name, 0) == start);
-                    Duration idle = random.flip() ? Duration.ofSeconds(2) : Duration.ofMinutes(10);
+                    Duration idle = !reliable && random.flip() ? Duration.ofSeconds(2) : Duration.ofMinutes(10);
                     OwnedStreams owned = new OwnedStreams(namespace, Limits.idle(idle), name, links, loops);
+                    if (!timeout.isZero()) {
+                        owned.detectFailures(timeout);
+                    }
                     SharedTails tails = new SharedTails(
                             namespace,
                             loops,
@@ -72,10 +115,11 @@ final class SimProxies {
                     running.put(
                             name,
                             new Proxy(
+                                    namespace,
                                     owned,
                                     new StreamService(
                                             new ProxyComponents(namespace, owned, tails, loops),
-                                            new SimForwarder(this::send))));
+                                            new SimForwarder(linkOf(name)))));
                 }));
     }
 
@@ -107,6 +151,24 @@ final class SimProxies {
                     () -> send(name, service -> request.apply(service, CALLER)));
         }
         return send(name, service -> request.apply(service, CALLER));
+    }
+
+    /** Sends a request of a client to one proxy, at most once. */
+    <T> CompletableFuture<T> callOnce(String name, BiFunction<StreamService, Caller, CompletableFuture<T>> request) {
+        return send(name, service -> request.apply(service, CALLER));
+    }
+
+    private SimForwarder.Link linkOf(String sender) {
+        return new SimForwarder.Link() {
+            @Override
+            public <T> CompletableFuture<T> send(String to, Function<StreamService, CompletableFuture<T>> request) {
+                return SimProxies.this.send(to, service -> {
+                    CompletableFuture<T> response =
+                            sim.network().isCut(sender, to) ? new CompletableFuture<>() : request.apply(service);
+                    return sim.network().isCut(to, sender) ? new CompletableFuture<>() : response;
+                });
+            }
+        };
     }
 
     private <T> CompletableFuture<T> send(String name, Function<StreamService, CompletableFuture<T>> request) {

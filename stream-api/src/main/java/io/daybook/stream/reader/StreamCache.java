@@ -9,6 +9,7 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 public final class StreamCache implements AutoCloseable {
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
     private static final Duration EXPIRY_INTERVAL = Duration.ofMinutes(1);
+
+    /** How long a stream counts as being read after its last request. */
+    private static final Duration RECENT_READ = Duration.ofSeconds(10);
 
     /** The estimated heap size of a cached stream with the readers of its ledgers, and of each of its segments. */
     private static final long STREAM_BYTES = 8 << 10;
@@ -103,6 +108,14 @@ public final class StreamCache implements AutoCloseable {
                 .thenApply(tail -> new Snapshot(readers.withOwnAppends(tail)));
     }
 
+    /** Finds the names of the streams that are being read, and have an open segment of one of {@code owners}. */
+    public Promise<Map<StreamId, String>> beingRead(Predicate<StreamOwner> owners) {
+        Map<StreamId, String> found = new LinkedHashMap<>();
+        return Async.forEach(
+                        loops.of(0), shards, 1, shard -> Async.on(shard.loop, () -> shard.addBeingRead(owners, found)))
+                .thenApply(done -> found);
+    }
+
     private Shard shard(StreamId id) {
         return shards.get(loops.indexOf(id.value()));
     }
@@ -161,6 +174,24 @@ public final class StreamCache implements AutoCloseable {
             }
             entries.put(id, entry);
             return entry.stream;
+        }
+
+        Promise<Void> addBeingRead(Predicate<StreamOwner> owners, Map<StreamId, String> into) {
+            long now = loop.clock().nanos();
+            for (Entry entry : entries.values()) {
+                StreamMetadata metadata = entry.stream.metadata();
+                StreamOwner owner = metadata == null ? null : metadata.owner();
+                boolean read = entry.stream.isInUse() || now - entry.stream.usedNanos() < RECENT_READ.toNanos();
+                if (read
+                        && !entry.name.isEmpty()
+                        && metadata != null
+                        && owner != null
+                        && owners.test(owner)
+                        && !metadata.unended().isEmpty()) {
+                    into.put(metadata.id(), entry.name);
+                }
+            }
+            return loop.completed(null);
         }
 
         private boolean isLeaseValid(StreamId id, long readNanos) {

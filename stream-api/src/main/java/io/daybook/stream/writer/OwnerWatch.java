@@ -136,6 +136,9 @@ final class OwnerWatch {
             return;
         }
         onRead.accept(stream);
+        if (reads.isClosed()) {
+            return;
+        }
         if (stream.head() != head) {
             head = stream.head();
             truncated = stream;

@@ -13,6 +13,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -23,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -157,7 +159,7 @@ final class SegmentChain implements OwnerLease.Listener {
                                 .formatted(Durations.format(stallTimeout)),
                         null));
         this.rollPausedUntil = loop.clock().nanos();
-        this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated, env.binding()::isLost);
+        this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated, this::onMetadataRead);
         env.binding().isLost(metadata);
         env.lease().start(this);
     }
@@ -362,6 +364,19 @@ final class SegmentChain implements OwnerLease.Listener {
                             fence -> failIfIdle(segment, fence),
                             failure -> LOG.debug(
                                     "stream={} cannot check its ledger: {}", env.name(), failure.getMessage()));
+        }
+    }
+
+    /** Stops the idle writer of a proxy after a takeover, so that its next append is redirected instead of having an unknown outcome. */
+    private void onMetadataRead(StreamMetadata latest) {
+        env.binding().isLost(latest);
+        boolean idle = current == null ? state == State.EMPTY : isIdle(current);
+        if (idle
+                && !closing
+                && latest.epoch() > env.mutations().epoch()
+                && NameWithdrawal.isOwnedByProxy(knownMetadata())
+                && MetadataRollback.between(knownMetadata(), latest) == null) {
+            onRefused(Objects.requireNonNull(env.mutations().ownerRefusal(latest)));
         }
     }
 

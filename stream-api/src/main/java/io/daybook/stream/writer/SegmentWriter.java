@@ -35,7 +35,10 @@ final class SegmentWriter {
     private static final long ENTRIES_MAX = (1L << 31) - (1 << 16);
     private static final int ROLL_CHECK_INTERVAL_ENTRIES = 64;
     // The interval between producer snapshots, which limits how much the next owner must replay.
-    private static final long SNAPSHOT_EVERY_BYTES = 32 << 20;
+    private static final long SNAPSHOT_INTERVAL_BYTES_MIN = 4 << 20;
+    private static final long SNAPSHOT_INTERVAL_BYTES_MAX = 32 << 20;
+    // Within those limits, the interval is this multiple of the size of the last snapshot.
+    private static final int SNAPSHOT_INTERVAL_FACTOR = 100;
 
     private final WriterEnvironment env;
     private final Loop loop;
@@ -77,6 +80,7 @@ final class SegmentWriter {
     private int snapshotEntry;
     // The value of the field bytes when the latest snapshot was sent.
     private long snapshotBytes;
+    private long snapshotIntervalBytes = SNAPSHOT_INTERVAL_BYTES_MIN;
     // Whether a batch after the latest snapshot has producer sequence numbers.
     private boolean producersSinceSnapshot;
 
@@ -188,9 +192,13 @@ final class SegmentWriter {
             sent.add(batch.header());
         }
         long entry = entries;
+        long bytesBefore = bytes;
         sendControl(new ControlRecord.Snapshot(env.producers().snapshot(sent)), last);
         snapshotEntry = (int) entry;
         snapshotBytes = bytes;
+        snapshotIntervalBytes = Math.max(
+                SNAPSHOT_INTERVAL_BYTES_MIN,
+                Math.min(SNAPSHOT_INTERVAL_BYTES_MAX, SNAPSHOT_INTERVAL_FACTOR * (bytes - bytesBefore)));
         producersSinceSnapshot = false;
     }
 
@@ -227,7 +235,7 @@ final class SegmentWriter {
             // Bookies were restarted with a lower size limit after the batch was filled.
             batch.split(batchBytesMax, env.allocator()).forEach(this::append);
         }
-        if (producersSinceSnapshot && bytes - snapshotBytes >= SNAPSHOT_EVERY_BYTES) {
+        if (producersSinceSnapshot && bytes - snapshotBytes >= snapshotIntervalBytes) {
             sendSnapshot(batch.after());
         }
     }

@@ -6,6 +6,8 @@ import io.daybook.proxy.proto.GiveRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
 import io.daybook.proxy.proto.OwnedList;
 import io.daybook.proxy.proto.OwnedRequest;
+import io.daybook.proxy.proto.PingRequest;
+import io.daybook.proxy.proto.PingResponse;
 import io.daybook.proxy.proto.ProxiesGrpc;
 import io.daybook.proxy.proto.Proxy;
 import io.daybook.proxy.proto.ProxyList;
@@ -26,6 +28,17 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
                         : service.proxies().list(caller),
                 states -> ProxyList.newBuilder()
                         .addAllProxies(states.stream().map(Messages::of).toList())
+                        .build());
+    }
+
+    @Override
+    public void ping(PingRequest request, StreamObserver<PingResponse> client) {
+        CallResults.unary(
+                client,
+                (service, caller) -> service.proxies().ping(caller),
+                result -> PingResponse.newBuilder()
+                        .setInstanceId(result.instanceId())
+                        .setStalled(result.stalled())
                         .build());
     }
 

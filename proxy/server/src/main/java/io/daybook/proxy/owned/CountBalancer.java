@@ -4,7 +4,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.proxy.wire.ProxyState;
 import java.time.Duration;
@@ -17,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns streams to a proxy that has started or has ended a drain. Only streams that this proxy acquired before that are moved,
+ * Returns streams to a proxy that has started, or has ended a drain or a probation. Only streams that this proxy acquired before that are moved,
  * because the later ones were placed by their hash, by load, or by an operator.
  *
  * <p>Thread safety: the rounds run on the main loop. {@link #start} and {@link #close} may be called from any thread.
@@ -34,20 +33,20 @@ final class CountBalancer {
 
     private final OwnershipTables tables;
     private final Placement placement;
-    private final ProcessRegistry registry;
+    private final RegisteredProxies registered;
     private final Loop loop;
     private final PeriodicTask rounds;
     private Map<String, Peer> peers = Map.of();
 
     /** Another proxy that accepts streams, and when this proxy noticed that. */
-    private record Peer(long registeredMillis, long availableNanos) {}
+    private record Peer(String instanceId, long availableNanos) {}
 
     private record Candidate(OwnershipTable table, OwnedStream stream, boolean prefersPeer) {}
 
-    CountBalancer(OwnershipTables tables, Placement placement, ProcessRegistry registry, Loop loop) {
+    CountBalancer(OwnershipTables tables, Placement placement, RegisteredProxies registered, Loop loop) {
         this.tables = tables;
         this.placement = placement;
-        this.registry = registry;
+        this.registered = registered;
         this.loop = loop;
         this.rounds = new PeriodicTask(loop, "balancing the number of streams", INTERVAL, this::balance);
     }
@@ -63,19 +62,20 @@ final class CountBalancer {
     private Promise<Void> balance() {
         return placement
                 .states(tables::state)
-                .thenCompose(states -> states.size() == 1 || states.get(0).draining()
-                        ? forgetPeers()
-                        : loop.adopt(registry.registrations()).thenCompose(registered -> {
-                            updatePeers(states, registered);
-                            return states.stream()
-                                    .filter(state -> peers.containsKey(state.address()))
-                                    .min(Comparator.comparingInt(ProxyState::streams))
-                                    .map(emptiest -> move(
-                                            surplus(states, emptiest),
-                                            states.get(0).address(),
-                                            emptiest.address()))
-                                    .orElseGet(() -> loop.completed(null));
-                        }));
+                .thenCompose(
+                        states -> states.size() == 1 || states.get(0).draining() ? forgetPeers() : balance(states));
+    }
+
+    private Promise<Void> balance(List<ProxyState> all) {
+        updatePeers(all);
+        List<ProxyState> states = all.stream()
+                .filter(state -> state.equals(all.get(0)) || peers.containsKey(state.address()))
+                .toList();
+        return states.stream()
+                .skip(1)
+                .min(Comparator.comparingInt(ProxyState::streams))
+                .map(emptiest -> move(surplus(states, emptiest), states.get(0).address(), emptiest.address()))
+                .orElseGet(() -> loop.completed(null));
     }
 
     private Promise<Void> forgetPeers() {
@@ -83,21 +83,20 @@ final class CountBalancer {
         return loop.completed(null);
     }
 
-    private void updatePeers(List<ProxyState> states, List<Registration> registered) {
+    private void updatePeers(List<ProxyState> states) {
         Map<String, Peer> next = new TreeMap<>();
         for (ProxyState state : states.subList(1, states.size())) {
-            long millis = registered.stream()
+            Registration latest = registered.all().stream()
                     .filter(each -> each.address().equals(state.address()))
-                    .mapToLong(Registration::createdMillis)
-                    .max()
-                    .orElse(0);
+                    .max(Comparator.comparingLong(Registration::createdMillis))
+                    .orElse(null);
             Peer known = peers.get(state.address());
-            if (!state.draining()) {
+            if (!state.draining() && latest != null && !latest.onProbation()) {
                 next.put(
                         state.address(),
-                        known != null && known.registeredMillis() == millis
+                        known != null && known.instanceId().equals(latest.instanceId())
                                 ? known
-                                : new Peer(millis, loop.clock().nanos()));
+                                : new Peer(latest.instanceId(), loop.clock().nanos()));
             }
         }
         peers = next;

@@ -163,7 +163,7 @@ final class OrderedAppends implements Appends {
         CompletableFuture<AppendResult> appended = remote == null
                 ? streams.appendOnce(
                         target, request.records, request.options, () -> stopped ? earlierAppendFailed() : null)
-                : remote.append(request.records, request.options);
+                : streams.whileRegistered(target.unreachableProxy(), remote.append(request.records, request.options));
         Futures.whenDone(
                 appended,
                 loop,

@@ -36,6 +36,9 @@ public interface OtherProxies {
      */
     Appends appends(String address, Target stream, int hops);
 
+    /** Pings the proxy at {@code address}. A refused connection is a result, and not a failure. */
+    CompletableFuture<PingResult> ping(String address);
+
     /** Returns the state of the proxy at {@code address}. */
     CompletableFuture<ProxyState> state(String address);
 }

@@ -53,6 +53,9 @@ final class OwnedStream {
     /** Whether the stream counts towards the memory budget, which it does until its writer has ended. */
     boolean charged;
 
+    /** The URL of the owner for whose end the acquisition waits, or the empty string. */
+    String deadProxy = "";
+
     int requestsInFlight;
     long acquiredNanos;
     long lastUsedNanos;

@@ -5,10 +5,13 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ProcessRegistry;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.wire.ProxyState;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -62,6 +65,10 @@ public final class OwnedStreams implements AutoCloseable {
     private final Balancer balancer;
     private final PeriodicTask cleanup;
     private final CountBalancer countBalancer;
+    private final RegisteredProxies registered;
+    private final RecoveryForReaders readerRecovery;
+    private final List<ProcessRegistry.Subscription> subscriptions;
+    private volatile @Nullable FailureDetector detector;
     private final Map<String, Long> ownedIds = new ConcurrentHashMap<>();
 
     /** Creates a service that runs on one loop, and starts its background tasks. */
@@ -89,20 +96,24 @@ public final class OwnedStreams implements AutoCloseable {
     public OwnedStreams(
             Namespace namespace, Limits limits, String self, OtherProxies proxies, StreamMemory memory, Loops loops) {
         // The watch of the whole namespace spares each writer its own watches and lease renewals.
-        namespace.cache();
+        MetadataCache cache = namespace.cache();
         Loop main = loops.of(0);
         this.namespace = namespace;
         this.self = self;
         this.proxies = proxies;
         this.loops = loops;
-        this.placement = new Placement(namespace, self, proxies, main);
+        this.registered = new RegisteredProxies(main);
+        this.placement = new Placement(namespace, self, proxies, registered, main);
+        OwnerWaits waits = new OwnerWaits(registered, main);
+        WriterOpener opener = new WriterOpener(self, namespace.registry().instanceId(), waits, main.clock());
         this.waiting = new WaitingBudget(namespace.metrics());
         Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
         List<OwnershipTable> allTables = new ArrayList<>();
         List<StreamShard> allShards = new ArrayList<>();
         for (Loop loop : loops.all()) {
             OwnedMetrics metrics = new OwnedMetrics(namespace.metrics());
-            OwnershipTable table = new OwnershipTable(namespace, self, placement, memory, ownedIds, metrics, loop);
+            OwnershipTable table =
+                    new OwnershipTable(namespace, self, placement, opener, memory, ownedIds, metrics, loop);
             allTables.add(table);
             allShards.add(
                     new StreamShard(table, new Quotas(rates, loop, metrics), waiting, new StreamRequests(namespace)));
@@ -110,7 +121,8 @@ public final class OwnedStreams implements AutoCloseable {
         this.shards = List.copyOf(allShards);
         this.tables = new OwnershipTables(allTables, loops);
         this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
-        this.countBalancer = new CountBalancer(tables, placement, namespace.registry(), main);
+        this.countBalancer = new CountBalancer(tables, placement, registered, main);
+        this.readerRecovery = new RecoveryForReaders(namespace, registered, tables, main);
         this.balancer = new Balancer(tables, placement, transfers, main);
         Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
         this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
@@ -118,7 +130,13 @@ public final class OwnedStreams implements AutoCloseable {
             tables.forEach(table -> table.releaseIdle(limits.idleRelease()));
             return main.completed(null);
         });
-        placement.start();
+        registered.addListener((current, ended) -> {
+            placement.onRegistrationsChanged();
+            waits.onRegistrationsChanged();
+        });
+        this.subscriptions =
+                List.of(cache.subscribe(waits), namespace.registry().subscribe(Redirects::isProxy, registered::update));
+        readerRecovery.start();
         balancer.start();
         countBalancer.start();
         cleanup.start(interval);
@@ -165,6 +183,11 @@ public final class OwnedStreams implements AutoCloseable {
          */
         public Target presumingAlive() {
             return new Target(name, id, unreachableProxy, false, caller);
+        }
+
+        /** Returns the URL of the proxy that is presumed dead, or the empty string. */
+        String deadProxy() {
+            return presumedDead ? unreachableProxy : "";
         }
 
         Target presumingDead() {
@@ -229,6 +252,29 @@ public final class OwnedStreams implements AutoCloseable {
                                 : attempt.apply(target));
             default -> CompletableFuture.failedFuture(thrown);
         };
+    }
+
+    /**
+     * Starts to evict the proxies that fail, and lets them evict this one. Call it once, when this proxy responds to pings.
+     *
+     * @param failureTimeout how long a proxy can be silent before it is evicted
+     */
+    public void detectFailures(Duration failureTimeout) {
+        Loop main = loops.of(0);
+        FailureDetector created = new FailureDetector(namespace, tables, proxies, self, failureTimeout, main);
+        detector = created;
+        main.run(() -> created.start(registered));
+    }
+
+    /** Returns the response to a ping, without waiting for any loop. */
+    public PingResult ping() {
+        FailureDetector running = detector;
+        return new PingResult(namespace.registry().instanceId(), running != null && running.isStalled());
+    }
+
+    /** Returns the outcome of a call to another proxy, or Unavailable with an unknown outcome as soon as its registration has ended. */
+    public <T> CompletableFuture<T> whileRegistered(String proxy, CompletableFuture<T> call) {
+        return registered.whileRegistered(proxy, call);
     }
 
     /** Returns whether this proxy has an open writer under this name. */
@@ -373,7 +419,12 @@ public final class OwnedStreams implements AutoCloseable {
             table.closed = true;
             table.owned().forEach(table::release);
         });
-        placement.close();
+        subscriptions.forEach(ProcessRegistry.Subscription::close);
+        readerRecovery.close();
+        FailureDetector running = detector;
+        if (running != null) {
+            running.close();
+        }
         balancer.close();
         cleanup.close();
         countBalancer.close();

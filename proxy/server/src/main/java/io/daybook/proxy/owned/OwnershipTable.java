@@ -9,7 +9,6 @@ import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.ProxyState;
-import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -33,12 +32,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to its {@link #loop}.
  */
 final class OwnershipTable {
-    /** How long to wait for an owner that is a direct client and not a proxy. Such a writer may finish soon. */
-    private static final Duration DIRECT_OWNER_TIMEOUT = Duration.ofSeconds(5);
-
-    /** How long to wait for an unreachable proxy. A killed process owns its streams until its session expires. */
-    private static final Duration DEAD_OWNER_TIMEOUT = Duration.ofSeconds(30);
-
     /** How long a stream must have had no request before it is released to a direct writer that asks for it. */
     private static final Duration YIELD_IDLE_TIME = Duration.ofSeconds(1);
 
@@ -51,6 +44,7 @@ final class OwnershipTable {
     private final Namespace namespace;
     private final String self;
     private final Placement placement;
+    private final WriterOpener opener;
     private final OwnedMetrics metrics;
     private final Loop loop;
     private final OpenBackoff openBackoff;
@@ -67,6 +61,10 @@ final class OwnershipTable {
     private long measuredNanos;
     private long bytesPerSecond;
 
+    // The numbers of requests that the writers have received and completed.
+    long startedRequests;
+    long completedRequests;
+
     /** Whether this proxy declines new streams, and hands over those that it has. */
     boolean draining;
 
@@ -78,6 +76,7 @@ final class OwnershipTable {
             Namespace namespace,
             String self,
             Placement placement,
+            WriterOpener opener,
             StreamMemory memory,
             Map<String, Long> ownedIds,
             OwnedMetrics metrics,
@@ -87,6 +86,7 @@ final class OwnershipTable {
         this.namespace = namespace;
         this.self = self;
         this.placement = placement;
+        this.opener = opener;
         this.metrics = metrics;
         this.loop = loop;
         this.openBackoff = new OpenBackoff(loop.clock());
@@ -128,6 +128,7 @@ final class OwnershipTable {
      */
     OwnedStream acquire(Target target, State first) {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), first);
+        stream.deadProxy = target.deadProxy();
         streams.put(stream.name, stream);
         Promise<Void> previousWriter = closing.getOrDefault(stream.name, loop.completed(null));
         Async.delay(loop, Duration.ZERO)
@@ -213,27 +214,10 @@ final class OwnershipTable {
 
     private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
-        Promise<StreamWriter> opened = findAndCharge(stream)
-                .thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
+        Promise<StreamWriter> opened =
+                findAndCharge(stream).thenCompose(found -> opener.open(found, target.deadProxy(), loop));
         return opened.whenComplete((writer, thrown) ->
                 openBackoff.recordAttempt(stream.name, stream.id, thrown == null ? null : Futures.cause(thrown)));
-    }
-
-    /**
-     * Opens a writer. If a live proxy owns the stream, fails immediately, so that the client can be redirected. Waits
-     * for any other owner to release the stream.
-     */
-    private Promise<StreamWriter> openWriter(LogStream stream, String deadProxy) {
-        return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT, WriterClaim.SHARED))
-                .recoverWith(StreamException.Owned.class, other -> {
-                    String owner = other.owner().address();
-                    if (owner.isEmpty()
-                            || (Redirects.isProxy(owner) && !owner.equals(self) && !owner.equals(deadProxy))) {
-                        return loop.failed(other);
-                    }
-                    Duration timeout = owner.equals(deadProxy) ? DEAD_OWNER_TIMEOUT : DIRECT_OWNER_TIMEOUT;
-                    return loop.adopt(stream.openWriter(WriterOptions.waiting(timeout), WriterClaim.SHARED));
-                });
     }
 
     /**

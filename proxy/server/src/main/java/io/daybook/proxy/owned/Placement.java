@@ -2,7 +2,6 @@ package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.wire.ProxyState;
@@ -24,7 +23,6 @@ import java.util.stream.Stream;
  * <p>Thread safety: all methods may be called from any thread. The list of proxies is refreshed on the main loop.
  */
 final class Placement {
-    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
     private static final Duration UNRESPONSIVE_BACKOFF = Duration.ofSeconds(10);
 
     private final Namespace namespace;
@@ -34,34 +32,42 @@ final class Placement {
     private final Map<String, Long> skippedUntilNanos = new ConcurrentSkipListMap<>();
     // The URLs of the other registered proxies.
     private volatile List<String> others = List.of();
-    private final PeriodicTask refreshes;
+    private final RegisteredProxies registered;
 
     /**
      * Creates the placement of one proxy.
      *
      * @param self the URL of this proxy
      */
-    Placement(Namespace namespace, String self, OtherProxies proxies, Loop loop) {
+    Placement(Namespace namespace, String self, OtherProxies proxies, RegisteredProxies registered, Loop loop) {
         this.namespace = namespace;
         this.self = self;
         this.proxies = proxies;
         this.loop = loop;
-        this.refreshes = new PeriodicTask(loop, "the refresh of the list of proxies", REFRESH_INTERVAL, this::refresh);
+        this.registered = registered;
     }
 
-    /** Starts to refresh the list of proxies periodically. */
-    void start() {
-        refreshes.start(Duration.ZERO);
+    /** Applies a change of the registrations. The next proxy at the address of one that has ended starts without a backoff. */
+    void onRegistrationsChanged() {
+        List<String> before = others;
+        setOthers(List.of());
+        skippedUntilNanos.keySet().retainAll(before);
+    }
+
+    private void setOthers(List<String> unreported) {
+        others = Stream.concat(registered.addresses().stream(), unreported.stream())
+                .filter(address -> Redirects.isProxy(address) && !address.equals(self))
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     /**
-     * Reads the list of proxies. Never fails: while the metadata store is unavailable, the previous list stays in use.
+     * Adds the proxies whose registration has not been reported yet. Never fails: while the metadata store is unavailable, the previous list stays in use.
      */
     Promise<Void> refresh() {
         return loop.<List<String>>adopt(namespace.processes())
-                .thenAccept(addresses -> others = addresses.stream()
-                        .filter(address -> Redirects.isProxy(address) && !address.equals(self))
-                        .toList())
+                .thenAccept(this::setOthers)
                 .recover(Exception.class, unavailable -> null);
     }
 
@@ -98,7 +104,7 @@ final class Placement {
             return caller.completed("");
         }
         String proxy = candidates.get(0);
-        return caller.adopt(proxies.take(proxy, stream, handedOver))
+        return caller.adopt(registered.whileRegistered(proxy, proxies.take(proxy, stream, handedOver)))
                 .thenApply(taken -> proxy)
                 .recoverWith(Exception.class, failure -> {
                     if (failure instanceof StreamException.Owned) {
@@ -126,9 +132,5 @@ final class Placement {
                         .thenApply(own -> Stream.concat(
                                         Stream.of(own), states.stream().filter(Objects::nonNull))
                                 .toList()));
-    }
-
-    void close() {
-        refreshes.close();
     }
 }

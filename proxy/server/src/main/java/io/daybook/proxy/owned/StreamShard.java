@@ -4,6 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamWriter;
@@ -117,7 +118,7 @@ final class StreamShard {
                 budget.release(request.bytes());
                 StreamWriter writer = owned.writer;
                 Throwable refusal = owned.failure;
-                if (refusal != null && owned.id == request.target().id()) {
+                if (refusal != null && owned.id == request.target().id() && !wouldHaveWaited(target, owned, refusal)) {
                     request.response().completeExceptionally(refusal);
                 } else if (writer != null) {
                     serve(request, owned, writer);
@@ -130,6 +131,12 @@ final class StreamShard {
         }
     }
 
+    /** Returns whether a request has joined an acquisition that did not wait for the owner which the request presumes dead. */
+    private static boolean wouldHaveWaited(Target target, OwnedStream joined, Throwable refusal) {
+        String dead = target.deadProxy();
+        return !dead.isEmpty() && !dead.equals(joined.deadProxy) && dead.equals(Redirects.redirectTarget(refusal));
+    }
+
     private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer) {
         Target target = request.target();
         if (target.id() != writer.stream().value()) {
@@ -137,12 +144,14 @@ final class StreamShard {
             return;
         }
         owned.requestsInFlight++;
+        table.startedRequests++;
         owned.appendedBytes += request.bytes();
         CompletableFuture<T> done = request.operation()
                 .apply(writer)
                 .exceptionallyCompose(failure -> Refusals.failAfterOwnershipCheck(writer, Futures.cause(failure)));
         onLoop(done, (result, failure) -> {
             owned.requestsInFlight--;
+            table.completedRequests++;
             owned.lastUsedNanos = loop.clock().nanos();
             if (failure == null) {
                 request.response().complete(result);

@@ -27,10 +27,10 @@ public final class StreamTransfers {
      * How many streams a drain hands over at a time. A stream accepts no appends during its hand-over, so the number is
      * small to keep each hand-over short. It grows with the number of streams, so that a shutdown can finish in time.
      */
-    private static final int DRAIN_PARALLELISM_MIN = 2;
+    private static final int DRAIN_PARALLELISM_MIN = 8;
 
     private static final int DRAIN_PARALLELISM_MAX = 64;
-    private static final int STREAMS_PER_PARALLEL_DRAIN = 100;
+    private static final int STREAMS_PER_PARALLEL_DRAIN = 20;
 
     private final OwnershipTables tables;
     private final Namespace namespace;
@@ -190,7 +190,7 @@ public final class StreamTransfers {
         return self;
     }
 
-    /** Reads the list of the proxies that are offered streams now, and not only at its next periodic refresh. */
+    /** Reads the list of the proxies that are offered streams now, without waiting for the watch. */
     public void refreshProxies() {
         placement.refresh();
     }

@@ -6,12 +6,14 @@ import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.retry.RetryRule;
 import com.linecorp.armeria.client.retry.RetryingClient;
+import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.ResponseCompleteException;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.proto.AdminGrpc.AdminStub;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
@@ -25,6 +27,8 @@ import io.daybook.proxy.proto.LastSequenceResponse;
 import io.daybook.proxy.proto.ListProxiesRequest;
 import io.daybook.proxy.proto.OwnedList;
 import io.daybook.proxy.proto.OwnedRequest;
+import io.daybook.proxy.proto.PingRequest;
+import io.daybook.proxy.proto.PingResponse;
 import io.daybook.proxy.proto.ProxiesGrpc.ProxiesStub;
 import io.daybook.proxy.proto.Proxy;
 import io.daybook.proxy.proto.ProxyList;
@@ -56,12 +60,15 @@ import io.daybook.stream.WriterCommand;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.netty.channel.ConnectTimeoutException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /**
@@ -86,6 +93,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     private final ConcurrentHashMap<String, Peer> peers = new ConcurrentHashMap<>();
     private final ProxyLinks links;
     private final boolean command;
+    private volatile boolean pinged;
 
     private record Peer(DataStub data, AdminStub admin, ProxiesStub proxies) {}
 
@@ -139,6 +147,31 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         return this.<Proxy>callProxiesService(
                         address, TAKE_TIMEOUT.multipliedBy(2), (proxy, response) -> proxy.give(request, response))
                 .thenApply(given -> null);
+    }
+
+    @Override
+    public CompletableFuture<PingResult> ping(String address) {
+        // The first call loads many classes, which must not block the caller's loop.
+        Executor executor = pinged ? Runnable::run : CommonPools.blockingTaskExecutor();
+        return CompletableFuture.completedFuture(PingRequest.getDefaultInstance())
+                .thenComposeAsync(
+                        request -> this.<PingResponse>callProxiesService(
+                                address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response)),
+                        executor)
+                .whenComplete((response, failure) -> pinged = true)
+                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled()))
+                .exceptionallyCompose(failure -> isRefusal(failure)
+                        ? CompletableFuture.completedFuture(PingResult.REFUSED)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isRefusal(Throwable thrown) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ConnectException) {
+                return !(cause instanceof ConnectTimeoutException);
+            }
+        }
+        return false;
     }
 
     @Override

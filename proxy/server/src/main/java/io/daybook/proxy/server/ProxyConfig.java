@@ -1,7 +1,10 @@
 package io.daybook.proxy.server;
 
+import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
+import io.daybook.base.error.Check;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.owned.Limits;
@@ -9,6 +12,7 @@ import io.netty.handler.ssl.ClientAuth;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * @param origins the accepted host names and CORS origins
  * @param memory the memory limit for requests, responses and readers; capped according to the JVM's limits
  * @param kafka the settings of the port for Kafka clients
+ * @param failureTimeout how long a proxy can be silent before the others take its streams; zero waits for its metadata session
  */
 public record ProxyConfig(
         HostPort bind,
@@ -35,7 +40,11 @@ public record ProxyConfig(
         AdminSettings admin,
         OriginConfig origins,
         DataSize memory,
-        KafkaPortConfig kafka) {
+        KafkaPortConfig kafka,
+        Duration failureTimeout) {
+    private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration FAILURE_TIMEOUT_MIN = Duration.ofMillis(500);
+    private static final Duration FAILURE_TIMEOUT_MAX = Duration.ofMinutes(1);
     private static final DataSize MEMORY_MAX = DataSize.gibibytes(1024);
     private static final Logger LOG = LoggerFactory.getLogger(ProxyConfig.class);
     private static final int PORT = 3180;
@@ -51,7 +60,35 @@ public record ProxyConfig(
             AdminSettings.DEFAULT,
             OriginConfig.DEFAULT,
             MEMORY_MAX,
-            KafkaPortConfig.OFF);
+            KafkaPortConfig.OFF,
+            FAILURE_TIMEOUT);
+
+    /** @throws IllegalArgumentException if the failure timeout is neither zero nor between 500 ms and one minute */
+    public ProxyConfig {
+        Check.argument(
+                failureTimeout.isZero() || isInRange(failureTimeout),
+                "the failure timeout must be zero, or between 500 ms and one minute, but is %s",
+                failureTimeout);
+    }
+
+    /**
+     * Creates a configuration with the default failure timeout.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public ProxyConfig(
+            HostPort bind,
+            String advertised,
+            Limits limits,
+            AccessConfig access,
+            ServerTls tls,
+            AdminSettings admin,
+            OriginConfig origins,
+            DataSize memory,
+            KafkaPortConfig kafka) {
+        this(bind, advertised, limits, access, tls, admin, origins, memory, kafka, FAILURE_TIMEOUT);
+    }
 
     /**
      * Creates a configuration without a port for Kafka clients.
@@ -158,7 +195,19 @@ public record ProxyConfig(
                 admin,
                 origins,
                 MEMORY_MAX,
-                KafkaPortConfig.from(section.section("kafka")));
+                KafkaPortConfig.from(section.section("kafka")),
+                parseFailureTimeout(section));
+    }
+
+    private static Duration parseFailureTimeout(ConfigSection section) {
+        String text = section.text("failure-timeout", Durations.format(FAILURE_TIMEOUT));
+        return AdminSection.OFF.contains(text.strip().toLowerCase(Locale.ROOT))
+                ? Duration.ZERO
+                : section.duration("failure-timeout", FAILURE_TIMEOUT, FAILURE_TIMEOUT_MIN, FAILURE_TIMEOUT_MAX);
+    }
+
+    private static boolean isInRange(Duration failureTimeout) {
+        return failureTimeout.compareTo(FAILURE_TIMEOUT_MIN) >= 0 && failureTimeout.compareTo(FAILURE_TIMEOUT_MAX) <= 0;
     }
 
     /** Returns the host name of this machine, or {@code fallback} if it cannot be resolved. */
@@ -221,6 +270,7 @@ public record ProxyConfig(
         private OriginConfig origins;
         private DataSize memory;
         private KafkaPortConfig kafka;
+        private Duration failureTimeout;
 
         private Builder(ProxyConfig from) {
             bind = from.bind;
@@ -232,6 +282,7 @@ public record ProxyConfig(
             origins = from.origins;
             memory = from.memory;
             kafka = from.kafka;
+            failureTimeout = from.failureTimeout;
         }
 
         /** Sets the address to listen on; port 0 selects a free port. */
@@ -293,9 +344,21 @@ public record ProxyConfig(
             return this;
         }
 
+        /**
+         * Sets how long a proxy can be silent before the others take its streams.
+         *
+         * @param failureTimeout 500 ms to one minute, or zero to wait for the end of its metadata session
+         * @return this builder
+         */
+        public Builder failureTimeout(Duration failureTimeout) {
+            this.failureTimeout = failureTimeout;
+            return this;
+        }
+
         /** Returns the configuration. The builder can be used again. */
         public ProxyConfig build() {
-            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins, memory, kafka);
+            return new ProxyConfig(
+                    bind, advertised, limits, access, tls, admin, origins, memory, kafka, failureTimeout);
         }
     }
 }

@@ -246,6 +246,9 @@ public final class ProxyServer implements AutoCloseable {
         if (adminServer != null) {
             adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams, groups);
         }
+        if (!config.failureTimeout().isZero()) {
+            owned.detectFailures(config.failureTimeout());
+        }
     }
 
     /**

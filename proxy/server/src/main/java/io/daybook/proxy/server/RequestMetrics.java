@@ -39,6 +39,10 @@ final class RequestMetrics {
         EventLoop loop = context.eventLoop().withoutContext();
         LoopMetrics loopMetrics = byLoop.of(loop);
         String kind = kind(context, request);
+        if (kind.equals("Proxies/Ping")) {
+            // Pings would hide the rates and the latencies of a proxy with few clients.
+            return;
+        }
         Gauge open = loopMetrics.open(kind);
         open.add(1);
         context.log().whenComplete().thenAccept(log -> {

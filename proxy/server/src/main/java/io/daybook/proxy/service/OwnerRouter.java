@@ -9,15 +9,21 @@ import io.daybook.proxy.owned.Refusals;
 import io.daybook.proxy.service.Forwarder.Route;
 import io.daybook.proxy.service.KnownOwners.Owner;
 import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Serves a request on this proxy, or forwards it to the proxy that owns the stream. Thread-safe. */
 final class OwnerRouter {
+    /** How often a request follows its stream to another proxy. Several proxies can race for the stream of a failed one. */
+    private static final int FORWARDS_MAX = 4;
+
     private final OwnedStreams owned;
 
     private final KnownOwners owners;
@@ -42,8 +48,52 @@ final class OwnerRouter {
             long bytes,
             Function<Target, CompletableFuture<T>> local,
             Function<Route, CompletableFuture<T>> remote) {
+        return route(caller, stream, bytes, false, local, remote);
+    }
+
+    /**
+     * Routes a request that may be idempotent. If the owner fails or loses the stream during such a request, it is sent once more.
+     * If that fails too, the first failure is reported, because its outcome is still unknown.
+     */
+    <T> CompletableFuture<T> route(
+            Caller caller,
+            StreamRef stream,
+            long bytes,
+            boolean idempotent,
+            Function<Target, CompletableFuture<T>> local,
+            Function<Route, CompletableFuture<T>> forward) {
         Target named = new Target(stream.name(), stream.idOrZero(), "").withCaller(caller.quotaName());
-        Function<Target, CompletableFuture<T>> attempt = target -> localOrRemote(caller, target, local, remote);
+        Function<Route, CompletableFuture<T>> remoteOnce =
+                route -> owned.whileRegistered(route.address(), forward.apply(route));
+        if (!idempotent) {
+            return send(caller, named, bytes, local, remoteOnce);
+        }
+        BiFunction<Long, Throwable, CompletableFuture<T>> resend =
+                (id, first) -> localOrRemote(caller, named.withId(id), local, remoteOnce, FORWARDS_MAX)
+                        .exceptionallyCompose(second -> CompletableFuture.failedFuture(first));
+        return send(
+                caller,
+                named,
+                bytes,
+                target -> local.apply(target)
+                        .exceptionallyCompose(failure -> wasTakenOver(failure)
+                                ? resend.apply(target.id(), failure)
+                                : CompletableFuture.failedFuture(failure)),
+                route -> remoteOnce
+                        .apply(route)
+                        .exceptionallyCompose(failure -> wasTakenOver(failure) || gotNoResponse(failure)
+                                ? resend.apply(route.id().value(), failure)
+                                : CompletableFuture.failedFuture(failure)));
+    }
+
+    private <T> CompletableFuture<T> send(
+            Caller caller,
+            Target named,
+            long bytes,
+            Function<Target, CompletableFuture<T>> local,
+            Function<Route, CompletableFuture<T>> remote) {
+        Function<Target, CompletableFuture<T>> attempt =
+                target -> localOrRemote(caller, target, local, remote, FORWARDS_MAX);
         Owner known = knownOwner(caller, named);
         CompletableFuture<T> served = known == null
                 ? owned.withId(named, bytes, attempt)
@@ -75,10 +125,11 @@ final class OwnerRouter {
             Caller caller,
             Target target,
             Function<Target, CompletableFuture<T>> local,
-            Function<Route, CompletableFuture<T>> remote) {
+            Function<Route, CompletableFuture<T>> remote,
+            int forwards) {
         return local.apply(target).exceptionallyCompose(failure -> {
             String address = Redirects.redirectTarget(failure);
-            if (address.isEmpty() || caller.hops() >= ServiceLimits.HOPS_MAX) {
+            if (address.isEmpty() || forwards == 0 || caller.hops() >= ServiceLimits.HOPS_MAX) {
                 return CompletableFuture.failedFuture(failure);
             }
             Owner owner = new Owner(new StreamId(target.id()), address);
@@ -87,8 +138,17 @@ final class OwnerRouter {
                 if (isMisrouted(remoteFailure)) {
                     owners.forget(target.name(), owner);
                 }
-                return wasNotServed(remoteFailure)
-                        ? local.apply(target.withUnreachableProxy(address))
+                if (address.equals(target.unreachableProxy())) {
+                    // The request has already waited for this owner.
+                    return CompletableFuture.failedFuture(wasNotServed(remoteFailure) ? failure : remoteFailure);
+                }
+                return wasNotServed(remoteFailure) || hasMoved(remoteFailure)
+                        ? localOrRemote(
+                                caller,
+                                wasNotServed(remoteFailure) ? target.withUnreachableProxy(address) : target,
+                                local,
+                                remote,
+                                forwards - 1)
                         : CompletableFuture.failedFuture(remoteFailure);
             });
         });
@@ -114,6 +174,22 @@ final class OwnerRouter {
                         || !Redirects.redirectTarget(failure).isEmpty());
     }
 
+    private static boolean gotNoResponse(Throwable failure) {
+        return Futures.cause(failure) instanceof StreamException.Unavailable unavailable
+                && unavailable.outcome() == Outcome.UNKNOWN
+                && !unavailable.isFinal();
+    }
+
+    /** Returns whether the owner was fenced while the request was in flight, and not by a direct writer that still has the stream. */
+    private static boolean wasTakenOver(Throwable failure) {
+        if (!(Futures.cause(failure) instanceof StreamException.OwnershipLost lost)
+                || lost.outcome() != Outcome.UNKNOWN) {
+            return false;
+        }
+        StreamOwner owner = lost.owner();
+        return owner == null || Redirects.isProxy(owner.address());
+    }
+
     private static boolean wasNotServed(Throwable failure) {
         return Futures.cause(failure) instanceof StreamException.Unavailable unavailable
                 && unavailable.outcome() == Outcome.NOT_APPLIED
@@ -121,10 +197,15 @@ final class OwnerRouter {
     }
 
     /**
-     * Converts OwnershipLost to the retriable Owned failure if the request was not applied and the stream has merely
-     * moved to another proxy.
+     * Converts OwnershipLost to a retriable failure if the stream has merely moved to another proxy.
      */
     private static Throwable retriableIfMoving(Throwable failure) {
+        if (wasTakenOver(failure)) {
+            StreamException moved = new StreamException.Unavailable(
+                    Outcome.UNKNOWN, "the stream has moved to another proxy during the request", failure);
+            AppendAttempt attempt = ((StreamException) Futures.cause(failure)).attempt();
+            return attempt == null ? moved : moved.of(attempt);
+        }
         String owner = Redirects.redirectTarget(failure);
         return !owner.isEmpty() && Futures.cause(failure) instanceof StreamException.OwnershipLost
                 ? Refusals.ownedBy(owner)

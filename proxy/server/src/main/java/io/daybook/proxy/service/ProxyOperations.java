@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.wire.ProxyState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,12 @@ public final class ProxyOperations {
     /** Returns the state of this proxy. */
     public CompletableFuture<ProxyState> state(Caller caller) {
         return dispatcher.run(caller, Action.LIST_PROXIES, "", cleanup -> owned.state());
+    }
+
+    /** Responds to the ping of another proxy. */
+    public CompletableFuture<PingResult> ping(Caller caller) {
+        return dispatcher.run(
+                caller, Action.LIST_PROXIES, "", cleanup -> CompletableFuture.completedFuture(owned.ping()));
     }
 
     /** Returns the states of all proxies that respond, this one first. */

@@ -51,6 +51,7 @@ public final class WriteOperations {
                     caller,
                     stream,
                     Appends.bytes(records),
+                    options.producer() != null,
                     target -> owned.append(target, records, options)
                             .thenApply(result -> new Appended(new StreamId(target.id()), result)),
                     route -> forwarder
@@ -100,7 +101,7 @@ public final class WriteOperations {
                 caller,
                 Action.TAIL,
                 stream,
-                cleanup -> router.route(caller, stream, 0, this::localTail, forwarder::tail));
+                cleanup -> router.route(caller, stream, 0, true, this::localTail, forwarder::tail));
     }
 
     private CompletableFuture<TailInfo> localTail(Target target) {
@@ -126,6 +127,7 @@ public final class WriteOperations {
                         caller,
                         stream,
                         0,
+                        true,
                         target -> owned.lastSequence(target, producer)
                                 .thenApply(last -> last < 0 ? OptionalLong.empty() : OptionalLong.of(last)),
                         route -> forwarder.lastSequence(route, producer)));
@@ -141,6 +143,7 @@ public final class WriteOperations {
                         caller,
                         stream,
                         0,
+                        true,
                         target -> owned.resolve(target, attempt)
                                 .thenApply(stored -> stored.isPresent()
                                         ? OptionalLong.of(stored.get().firstOffset())

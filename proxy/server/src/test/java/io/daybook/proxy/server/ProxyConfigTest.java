@@ -43,6 +43,14 @@ class ProxyConfigTest {
     }
 
     @Test
+    void readsTheFailureTimeoutOrTurnsItOff() {
+        assertThat(read(Map.of()).failureTimeout()).hasSeconds(2);
+        assertThat(read(Map.of("proxy.failure-timeout", "5s")).failureTimeout()).hasSeconds(5);
+        assertThat(read(Map.of("proxy.failure-timeout", "off")).failureTimeout()).isZero();
+        assertThatThrownBy(() -> read(Map.of("proxy.failure-timeout", "10ms"))).hasMessageContaining("500ms");
+    }
+
+    @Test
     void advertisesHostNameForWildcardBind() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "0.0.0.0", "proxy.unsafe-plaintext", "true"));
         assertThat(read(settings).advertised()).isNotEqualTo("0.0.0.0").isNotEmpty();

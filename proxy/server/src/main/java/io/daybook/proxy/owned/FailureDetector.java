@@ -1,0 +1,221 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Counter;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.ProcessRegistry.Registration;
+import io.daybook.namespace.ProcessRegistry.Verdict;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Pings the next proxies in address order, and challenges those that seem to have failed. Half of the failure timeout is spent on
+ * pings, and half on the challenge. A wrong suspicion costs only a takeover, because safety rests on fencing. The
+ * protocol is described in docs/failover.md.
+ *
+ * <p>Thread safety: confined to the main loop, except {@link #isStalled} and {@link #close}.
+ */
+final class FailureDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(FailureDetector.class);
+    private static final int OBSERVED_MAX = 3;
+    private static final int MISSED_PINGS_MAX = 4;
+
+    /** If this many intervals pass between two ticks, this proxy has paused, and the others may have paused with it. */
+    private static final int PAUSE_INTERVALS = 3;
+
+    /** The longest backoff between the challenges of a proxy that responds to them, but not to pings. */
+    private static final int BACKOFF_TICKS_MAX = 32;
+
+    private final ProcessRegistry registry;
+    private final OtherProxies proxies;
+    private final String self;
+    private final Duration responseTimeout;
+    private final Duration interval;
+    private final Loop loop;
+    private final StallMonitor stalls;
+    private final EvictionLimit limit;
+    private final PeriodicTask ticks;
+    private final Counter challenges;
+    private final Counter evictions;
+    private final Counter returns;
+    private final Map<String, Peer> observed = new TreeMap<>();
+    private long tickNanos;
+
+    FailureDetector(
+            Namespace namespace,
+            OwnershipTables tables,
+            OtherProxies proxies,
+            String self,
+            Duration failureTimeout,
+            Loop loop) {
+        this.registry = namespace.registry();
+        this.proxies = proxies;
+        this.self = self;
+        this.responseTimeout = failureTimeout.dividedBy(2);
+        this.interval = responseTimeout.dividedBy(MISSED_PINGS_MAX);
+        this.loop = loop;
+        this.stalls = new StallMonitor(tables, responseTimeout, loop);
+        this.limit = new EvictionLimit(loop.clock());
+        this.ticks = new PeriodicTask(loop, "pinging other proxies", interval, this::tick);
+        this.challenges = namespace.metrics().counter("daybook.proxy.challenges");
+        this.evictions = namespace.metrics().counter("daybook.proxy.evictions");
+        this.returns = namespace.metrics().counter("daybook.proxy.returns");
+        this.tickNanos = loop.clock().nanos();
+    }
+
+    void start(RegisteredProxies registered) {
+        registered.addListener(this::onChange);
+        onChange(registered.all(), List.of());
+        registry.allowEviction(responseTimeout, stalls::check, returns::increment);
+        stalls.start();
+        ticks.trigger();
+    }
+
+    boolean isStalled() {
+        return stalls.isStalled();
+    }
+
+    void close() {
+        ticks.close();
+        stalls.close();
+    }
+
+    /** A predecessor at this proxy's own address comes first in the order. */
+    private void onChange(List<Registration> current, List<Registration> ended) {
+        limit.onChange(current, ended);
+        List<Registration> next = current.stream()
+                .filter(each -> each.evictable() && !each.instanceId().equals(registry.instanceId()))
+                .sorted(Comparator.comparing(
+                                (Registration each) -> each.address().compareTo(self) < 0)
+                        .thenComparing(Registration::address))
+                .limit(OBSERVED_MAX)
+                .toList();
+        observed.keySet().retainAll(next.stream().map(Registration::instanceId).toList());
+        next.forEach(each -> observed.computeIfAbsent(each.instanceId(), id -> new Peer(id, each.address())));
+    }
+
+    private Promise<Void> tick() {
+        if (hasPaused()) {
+            observed.values().forEach(Peer::acquit);
+        }
+        tickNanos = loop.clock().nanos();
+        observed.values().forEach(Peer::tick);
+        return loop.completed(null);
+    }
+
+    private boolean hasPaused() {
+        return loop.clock().nanos() - tickNanos > PAUSE_INTERVALS * interval.toNanos();
+    }
+
+    /** An observed proxy. It has at most one ping and one challenge in flight. */
+    private final class Peer {
+        private final String instanceId;
+        private final String address;
+        private int missedPings;
+        private boolean absent;
+        private boolean pinging;
+        private boolean challenging;
+        private long acquittals;
+        private int backoffTicks;
+        private int ticksToWait;
+
+        Peer(String instanceId, String address) {
+            this.instanceId = instanceId;
+            this.address = address;
+        }
+
+        /** Drops the suspicion, and abandons a challenge in flight. */
+        void acquit() {
+            acquittals++;
+            missedPings = 0;
+            absent = false;
+            backoffTicks = 0;
+            ticksToWait = 0;
+        }
+
+        void tick() {
+            ticksToWait = Math.max(0, ticksToWait - 1);
+            challengeIfSuspected();
+            missedPings = Math.min(MISSED_PINGS_MAX, missedPings + 1);
+            if (!pinging) {
+                ping(true);
+            }
+        }
+
+        private void ping(boolean mayRepeat) {
+            pinging = true;
+            loop.<PingResult>adopt(proxies.ping(address)).onComplete(this::onResponse, failure -> {
+                pinging = false;
+                LOG.debug("cannot ping the proxy at {}: {}", address, failure.getMessage());
+                // Only a new connection shows whether the process behind a broken one has ended.
+                if (mayRepeat && !ticks.isClosed()) {
+                    ping(false);
+                }
+            });
+        }
+
+        private void onResponse(PingResult result) {
+            pinging = false;
+            boolean wasAbsent = absent;
+            absent = !result.instanceId().equals(instanceId);
+            if (!absent && !result.stalled()) {
+                acquit();
+                return;
+            }
+            missedPings = MISSED_PINGS_MAX;
+            if (absent && !wasAbsent) {
+                ticksToWait = 0;
+            }
+            challengeIfSuspected();
+        }
+
+        private void challengeIfSuspected() {
+            boolean silent = !absent;
+            if (missedPings < MISSED_PINGS_MAX || challenging || ticksToWait > 0 || !mayEvict()) {
+                return;
+            }
+            challenging = true;
+            long acquittalsBefore = acquittals;
+            loop.<Verdict>adopt(
+                            registry.challenge(instanceId, silent, () -> acquittals == acquittalsBefore && mayEvict()))
+                    .whenComplete((verdict, failure) -> challenging = false)
+                    .onComplete(
+                            verdict -> onVerdict(verdict, silent ? "was silent or stalled" : "no longer listens there"),
+                            failure ->
+                                    LOG.debug("cannot challenge the proxy at {}: {}", address, failure.getMessage()));
+        }
+
+        private boolean mayEvict() {
+            return !ticks.isClosed() && !hasPaused() && (absent || limit.permits(address));
+        }
+
+        private void onVerdict(Verdict verdict, String reason) {
+            if (verdict != Verdict.SKIPPED) {
+                challenges.increment();
+            }
+            if (verdict == Verdict.EVICTED) {
+                evictions.increment();
+                LOG.warn("evicted the proxy at {}, which {} and did not respond to a challenge", address, reason);
+            } else if (verdict == Verdict.ALIVE) {
+                if (backoffTicks == 0) {
+                    LOG.warn(
+                            "the proxy at {} {}, but has responded to a challenge and keeps its streams; if this lasts, check the network and the bookies",
+                            address,
+                            reason);
+                }
+                backoffTicks = Math.min(BACKOFF_TICKS_MAX, Math.max(1, 2 * backoffTicks));
+                ticksToWait = backoffTicks;
+            } else if (verdict == Verdict.ABANDONED) {
+                LOG.info("challenged the proxy at {}, which {}", address, reason);
+            }
+        }
+    }
+}

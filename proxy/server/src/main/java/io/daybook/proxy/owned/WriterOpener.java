@@ -1,0 +1,93 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Clock;
+import io.daybook.base.time.Deadline;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
+import io.daybook.stream.WriterOptions;
+import java.time.Duration;
+
+/**
+ * Opens the writers of a proxy, and waits for owners that may soon be gone. Only some streams are recovered at a time. Otherwise the
+ * thousands of streams of a failed proxy would all finish last, and would delay challenges and group streams.
+ *
+ * <p>Thread safety: thread-safe. Promises complete on the caller's loop.
+ */
+final class WriterOpener {
+    /** How long to wait for an owner that is a direct client and not a proxy. Such a writer may finish soon. */
+    private static final Duration DIRECT_OWNER_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long to wait for an unreachable proxy. One that cannot be evicted owns its streams until its session expires. */
+    private static final Duration DEAD_OWNER_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int PARALLELISM = 64;
+
+    /** A recovery that takes longer is waiting for a server, and must not hold up the others. */
+    private static final Duration TURN_MAX = Duration.ofSeconds(1);
+
+    /** After this wait, a recovery starts without a turn. */
+    private static final Duration TURN_WAIT_MAX = Duration.ofSeconds(5);
+
+    private final String self;
+    private final String instanceId;
+    private final OwnerWaits waits;
+    private final MemoryBudget turns;
+
+    WriterOpener(String self, String instanceId, OwnerWaits waits, Clock clock) {
+        this.self = self;
+        this.instanceId = instanceId;
+        this.waits = waits;
+        this.turns = new MemoryBudget("recoveries", PARALLELISM, clock);
+    }
+
+    /**
+     * Opens a writer. If a live proxy owns the stream, fails immediately, so that the client can be redirected. Waits
+     * for any other owner to release the stream.
+     *
+     * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
+     */
+    Promise<StreamWriter> open(LogStream stream, String deadProxy, Loop loop) {
+        return openInTurn(stream, loop).recoverWith(StreamException.Owned.class, other -> {
+            String owner = other.owner().address();
+            if (owner.isEmpty()) {
+                return loop.failed(other);
+            }
+            if (!Redirects.isProxy(owner) || other.owner().instanceId().equals(instanceId)) {
+                return loop.adopt(stream.openWriter(WriterOptions.waiting(DIRECT_OWNER_TIMEOUT), WriterClaim.SHARED));
+            }
+            return owner.equals(self) || owner.equals(deadProxy)
+                    ? openAfter(other.owner(), stream, Deadline.after(loop.clock(), DEAD_OWNER_TIMEOUT), loop)
+                    : loop.failed(other);
+        });
+    }
+
+    /** Fails with Owned as soon as another process has acquired the stream. */
+    private Promise<StreamWriter> openAfter(StreamOwner dead, LogStream stream, Deadline deadline, Loop loop) {
+        return loop.<Void>adopt(waits.await(stream.id(), dead))
+                .thenCompose(changed -> openInTurn(stream, loop))
+                .recoverWith(
+                        StreamException.Owned.class,
+                        other -> other.owner().equals(dead) && !deadline.expired(loop.clock())
+                                ? openAfter(dead, stream, deadline, loop)
+                                : loop.failed(other));
+    }
+
+    private Promise<StreamWriter> openInTurn(LogStream stream, Loop loop) {
+        MemoryBudget.Reservation turn = turns.newReservation();
+        return loop.adopt(turn.reserve(1, TURN_WAIT_MAX, loop)).thenCompose(granted -> {
+            Loop.Timer end = loop.schedule(TURN_MAX.toNanos(), turn::close);
+            return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT, WriterClaim.SHARED))
+                    .whenComplete((writer, failure) -> {
+                        end.cancel();
+                        turn.close();
+                    });
+        });
+    }
+}

@@ -1,0 +1,24 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.sim.Scenario.Options;
+import io.daybook.sim.SimRunner;
+import io.daybook.sim.SimRunner.Summary;
+import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Test;
+
+/** Runs failing proxies under random schedules. {@code ./daybook simulate --scenario failover --seed S} replays one. */
+class FailoverSimulationTest {
+    private static final long FIRST_SEED = 20_270_101;
+    private static final int RUNS = NumberProperty.asInt("failover.runs", 30);
+
+    @Test
+    void noInvariantBreaks() {
+        Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
+                .run(new FailoverScenario(), FIRST_SEED, RUNS, new Options(0, false));
+
+        assertThat(summary.failedSeeds()).isEmpty();
+    }
+}
