@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.ProcessRegistry.Verdict;
 import io.daybook.stream.metadata.proto.InstanceRecord;
@@ -21,6 +22,9 @@ import java.util.function.BooleanSupplier;
 final class Challenger {
     /** A process that no longer listens has almost certainly ended, so it gets only this part of its response timeout. */
     private static final int ABSENT_WAIT_PERCENT = 30;
+
+    /** If the last read takes longer, the store has stalled, and may have delayed the response too. */
+    private static final Duration READ_TIME_MAX = Duration.ofMillis(500);
 
     private final MetaStore store;
     private final SettlingTime reconnection;
@@ -71,8 +75,12 @@ final class Challenger {
 
     /** The read shows that the store still commits writes, and that the node is not a later one, whose versions start at 0 again. */
     private Promise<Verdict> evict(String path, long createdTransaction, int version, BooleanSupplier permitted) {
+        Deadline prompt = Deadline.after(loop.clock(), READ_TIME_MAX);
         return store.getLinearizable(path, loop).thenCompose(node -> {
-            if (node == null || node.createdTransaction() != createdTransaction || !permitted.getAsBoolean()) {
+            if (node == null
+                    || node.createdTransaction() != createdTransaction
+                    || prompt.expired(loop.clock())
+                    || !permitted.getAsBoolean()) {
                 return loop.completed(Verdict.ABANDONED);
             }
             return store.delete(path, version, loop)

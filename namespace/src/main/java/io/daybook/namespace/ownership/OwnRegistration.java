@@ -128,7 +128,7 @@ final class OwnRegistration {
             record.setProbation(false).setResponseTimeoutMs(Math.toIntExact(responseTimeout.toMillis()));
         }
         long registeredBefore = registeredSession;
-        return store.getLinearizable(path, loop).thenCompose(node -> {
+        return readForCheck().thenCompose(node -> {
             reconnection.onResponse();
             if (node != null) {
                 // Writing the node's own content is the response to a challenge.
@@ -140,6 +140,14 @@ final class OwnRegistration {
             }
             return tryCreate();
         });
+    }
+
+    /** A plain read is enough to find a challenge, so the response needs one transaction less than the eviction. */
+    private Promise<MetaStore.@Nullable Node> readForCheck() {
+        return store.get(path, loop)
+                .thenCompose(node -> node == null || Arrays.equals(node.data(), encode())
+                        ? store.getLinearizable(path, loop)
+                        : loop.<MetaStore.@Nullable Node>completed(node));
     }
 
     private void startProbation() {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.owned.Appends;
+import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.TailInfo;
@@ -62,6 +64,29 @@ final class ProxyFailoverTest {
 
         assertThat(appends).allSatisfy(append -> assertThat(append).isCompleted());
         assertThat(count("evictions")).isOne();
+    }
+
+    @Test
+    void doesNotWaitForTheSuccessorOfAProxyThatWasUnreachable() {
+        CompletableFuture<Long> tail = proxies.owned(SECOND).barrier(new Target("s", 0, OWNER));
+
+        run(8_000);
+
+        assertThat(tail).isDone();
+        assertThatThrownBy(() -> world.await(tail)).isInstanceOf(StreamException.Owned.class);
+    }
+
+    @Test
+    void continuesAnIdleForwardedSessionAfterTheEvictionOfItsOwner() {
+        Appends session = proxies.owned(SECOND).openSession(new Target("s", 0, OWNER).presumingAlive(), 0);
+        world.await(session.append(List.of(LogRecord.of("forwarded")), AppendOptions.DEFAULT));
+        pause(OWNER, 8_000);
+        run(3_000);
+        world.await(proxies.owned(SECOND).transfers().fetch("s"));
+
+        assertThat(world.await(session.append(List.of(LogRecord.of("local")), AppendOptions.DEFAULT))
+                        .firstOffset())
+                .isEqualTo(4);
     }
 
     @Test

@@ -115,14 +115,16 @@ final class FailureDetector {
         return loop.clock().nanos() - tickNanos > PAUSE_INTERVALS * interval.toNanos();
     }
 
-    /** An observed proxy. It has at most one ping and one challenge in flight. */
+    /** An observed proxy. It has at most one ping in flight. */
     private final class Peer {
         private final String instanceId;
         private final String address;
         private int missedPings;
         private boolean absent;
         private boolean pinging;
-        private boolean challenging;
+        private int challengesInFlight;
+        private boolean stalled;
+        private String lastFailure = "";
         private long acquittals;
         private int backoffTicks;
         private int ticksToWait;
@@ -154,7 +156,11 @@ final class FailureDetector {
             pinging = true;
             loop.<PingResult>adopt(proxies.ping(address)).onComplete(this::onResponse, failure -> {
                 pinging = false;
-                LOG.debug("cannot ping the proxy at {}: {}", address, failure.getMessage());
+                lastFailure = " (%s)".formatted(failure.getMessage());
+                if (stalled) {
+                    stalled = false;
+                    ticksToWait = 0;
+                }
                 // Only a new connection shows whether the process behind a broken one has ended.
                 if (mayRepeat && !ticks.isClosed()) {
                     ping(false);
@@ -165,30 +171,39 @@ final class FailureDetector {
         private void onResponse(PingResult result) {
             pinging = false;
             boolean wasAbsent = absent;
+            stalled = result.stalled();
+            lastFailure = "";
             absent = !result.instanceId().equals(instanceId);
             if (!absent && !result.stalled()) {
                 acquit();
                 return;
             }
             missedPings = MISSED_PINGS_MAX;
-            if (absent && !wasAbsent) {
-                ticksToWait = 0;
+            // The wait for a process that has ended is shorter than a pending challenge or a backoff.
+            if (absent && !wasAbsent && mayEvict()) {
+                challenge();
+            } else {
+                challengeIfSuspected();
             }
-            challengeIfSuspected();
         }
 
         private void challengeIfSuspected() {
-            boolean silent = !absent;
-            if (missedPings < MISSED_PINGS_MAX || challenging || ticksToWait > 0 || !mayEvict()) {
-                return;
+            if (missedPings == MISSED_PINGS_MAX && challengesInFlight == 0 && ticksToWait == 0 && mayEvict()) {
+                challenge();
             }
-            challenging = true;
+        }
+
+        private void challenge() {
+            boolean silent = !absent;
+            String reason =
+                    absent ? "no longer listens there" : stalled ? "reports a stall" : "was silent" + lastFailure;
+            challengesInFlight++;
             long acquittalsBefore = acquittals;
             loop.<Verdict>adopt(
                             registry.challenge(instanceId, silent, () -> acquittals == acquittalsBefore && mayEvict()))
-                    .whenComplete((verdict, failure) -> challenging = false)
+                    .whenComplete((verdict, failure) -> challengesInFlight--)
                     .onComplete(
-                            verdict -> onVerdict(verdict, silent ? "was silent or stalled" : "no longer listens there"),
+                            verdict -> onVerdict(verdict, reason),
                             failure ->
                                     LOG.debug("cannot challenge the proxy at {}: {}", address, failure.getMessage()));
         }
@@ -207,7 +222,7 @@ final class FailureDetector {
             } else if (verdict == Verdict.ALIVE) {
                 if (backoffTicks == 0) {
                     LOG.warn(
-                            "the proxy at {} {}, but has responded to a challenge and keeps its streams; if this lasts, check the network and the bookies",
+                            "the proxy at {} {}, but has responded to a challenge and keeps its streams; if this lasts, check the network, TLS and tokens, and the bookies",
                             address,
                             reason);
                 }

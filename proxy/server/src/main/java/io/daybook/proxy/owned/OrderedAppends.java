@@ -158,6 +158,9 @@ final class OrderedAppends implements Appends {
     }
 
     private void send(Request request) {
+        if (owner != null && inFlight.isEmpty() && reroutes == 0 && !streams.isRegistered(target.unreachableProxy())) {
+            stopForwarding();
+        }
         inFlight.add(request);
         Appends remote = owner;
         CompletableFuture<AppendResult> appended = remote == null
@@ -183,6 +186,10 @@ final class OrderedAppends implements Appends {
     private void onDone() {
         while (!inFlight.isEmpty() && inFlight.element().result != null) {
             reroutes = 0;
+            if (target.presumedDead()) {
+                // The stream may later move to a new process at that address.
+                target = target.presumingAlive();
+            }
             inFlight.remove().completeCaller();
         }
         Request first = inFlight.peek();

@@ -36,6 +36,9 @@ public interface OtherProxies {
      */
     Appends appends(String address, Target stream, int hops);
 
+    /** Frees the resources of the calls to a proxy that has failed. The proxy may still apply their requests. */
+    default void cancelCalls(String address) {}
+
     /** Pings the proxy at {@code address}. A refused connection is a result, and not a failure. */
     CompletableFuture<PingResult> ping(String address);
 

@@ -102,9 +102,9 @@ public final class OwnedStreams implements AutoCloseable {
         this.self = self;
         this.proxies = proxies;
         this.loops = loops;
-        this.registered = new RegisteredProxies(main);
+        this.registered = new RegisteredProxies(proxies, main);
         this.placement = new Placement(namespace, self, proxies, registered, main);
-        OwnerWaits waits = new OwnerWaits(registered, main);
+        OwnerWaits waits = new OwnerWaits(registered, proxies, main);
         WriterOpener opener = new WriterOpener(self, namespace.registry().instanceId(), waits, main.clock());
         this.waiting = new WaitingBudget(namespace.metrics());
         Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
@@ -285,6 +285,10 @@ public final class OwnedStreams implements AutoCloseable {
     /** Returns whether a proxy is registered and has not failed to respond recently. */
     public boolean isAvailable(String proxy) {
         return placement.others().contains(proxy);
+    }
+
+    boolean isRegistered(String proxy) {
+        return registered.addresses().contains(proxy);
     }
 
     /** A session cannot repeat its appends in another stream, so a barrier confirms the name of an owned one. */

@@ -26,6 +26,7 @@ final class RegisteredProxies {
     /** How long a proxy can be registered before this one learns that. */
     private static final Duration NOTIFICATION_DELAY_MAX = Duration.ofSeconds(1);
 
+    private final OtherProxies proxies;
     private final Loop loop;
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
     private volatile Map<String, Registration> byInstance = Map.of();
@@ -39,7 +40,8 @@ final class RegisteredProxies {
         void onChange(List<Registration> current, List<Registration> ended);
     }
 
-    RegisteredProxies(Loop loop) {
+    RegisteredProxies(OtherProxies proxies, Loop loop) {
+        this.proxies = proxies;
         this.loop = loop;
     }
 
@@ -59,6 +61,9 @@ final class RegisteredProxies {
         listeners.forEach(listener -> listener.onChange(current, ended));
         for (Registration each : ended) {
             callsTo(each.address()).forEach(call -> cancelUnlessRegistered(call, each.address()));
+            if (!addresses.contains(each.address())) {
+                proxies.cancelCalls(each.address());
+            }
         }
     }
 

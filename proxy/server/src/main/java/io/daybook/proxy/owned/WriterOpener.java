@@ -68,15 +68,15 @@ final class WriterOpener {
         });
     }
 
-    /** Fails with Owned as soon as another process has acquired the stream. */
+    /** Fails with Owned as soon as the owner responds, or another process has acquired the stream. */
     private Promise<StreamWriter> openAfter(StreamOwner dead, LogStream stream, Deadline deadline, Loop loop) {
-        return loop.<Void>adopt(waits.await(stream.id(), dead))
-                .thenCompose(changed -> openInTurn(stream, loop))
-                .recoverWith(
-                        StreamException.Owned.class,
-                        other -> other.owner().equals(dead) && !deadline.expired(loop.clock())
-                                ? openAfter(dead, stream, deadline, loop)
-                                : loop.failed(other));
+        return loop.<Boolean>adopt(waits.await(stream.id(), dead))
+                .thenCompose(unreachable -> openInTurn(stream, loop)
+                        .recoverWith(
+                                StreamException.Owned.class,
+                                other -> unreachable && other.owner().equals(dead) && !deadline.expired(loop.clock())
+                                        ? openAfter(dead, stream, deadline, loop)
+                                        : loop.failed(other)));
     }
 
     private Promise<StreamWriter> openInTurn(LogStream stream, Loop loop) {

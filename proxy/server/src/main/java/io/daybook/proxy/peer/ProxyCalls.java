@@ -66,6 +66,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -95,7 +96,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     private final boolean command;
     private volatile boolean pinged;
 
-    private record Peer(DataStub data, AdminStub admin, ProxiesStub proxies) {}
+    private record Peer(DataStub data, AdminStub admin, ProxiesStub proxies, Set<ClientRequestContext> calls) {}
 
     /** Calls proxies without TLS and without a token. */
     public ProxyCalls() {
@@ -376,11 +377,25 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     // ---- connections and failures
 
+    @Override
+    public void cancelCalls(String address) {
+        Peer peer = peers.remove(address);
+        if (peer != null) {
+            peer.calls().forEach(ClientRequestContext::cancel);
+        }
+    }
+
     private Peer peer(String address) {
         return peers.computeIfAbsent(address, url -> {
+            Set<ClientRequestContext> calls = ConcurrentHashMap.newKeySet();
             // Every call sets its own deadline, and sessions have none.
             GrpcClientBuilder stubs = links.calls(url)
                     .decorator(ProxyCalls::endQuietly)
+                    .decorator((next, context, request) -> {
+                        calls.add(context);
+                        context.log().whenComplete().thenRun(() -> calls.remove(context));
+                        return next.execute(context, request);
+                    })
                     .responseTimeout(Duration.ZERO)
                     .maxResponseLength(0);
             if (command) {
@@ -389,7 +404,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                         .responseTimeoutMillisForEachAttempt(0)
                         .newDecorator());
             }
-            return new Peer(stubs.build(DataStub.class), stubs.build(AdminStub.class), stubs.build(ProxiesStub.class));
+            return new Peer(
+                    stubs.build(DataStub.class), stubs.build(AdminStub.class), stubs.build(ProxiesStub.class), calls);
         });
     }
 

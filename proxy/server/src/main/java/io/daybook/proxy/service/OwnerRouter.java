@@ -53,7 +53,7 @@ final class OwnerRouter {
 
     /**
      * Routes a request that may be idempotent. If the owner fails or loses the stream during such a request, it is sent once more.
-     * If that fails too, the first failure is reported, because its outcome is still unknown.
+     * If that fails too, its outcome stays unknown.
      */
     <T> CompletableFuture<T> route(
             Caller caller,
@@ -70,7 +70,7 @@ final class OwnerRouter {
         }
         BiFunction<Long, Throwable, CompletableFuture<T>> resend =
                 (id, first) -> localOrRemote(caller, named.withId(id), local, remoteOnce, FORWARDS_MAX)
-                        .exceptionallyCompose(second -> CompletableFuture.failedFuture(first));
+                        .exceptionallyCompose(second -> CompletableFuture.failedFuture(afterResend(first, second)));
         return send(
                 caller,
                 named,
@@ -172,6 +172,17 @@ final class OwnerRouter {
                 && failure.outcome() == Outcome.NOT_APPLIED
                 && (failure instanceof StreamException.Closed
                         || !Redirects.redirectTarget(failure).isEmpty());
+    }
+
+    /** The first failure may name an attempt, which settles the outcome only if the second request was not applied. */
+    private static Throwable afterResend(Throwable first, Throwable second) {
+        Throwable cause = Futures.cause(second);
+        if (!(cause instanceof StreamException failure)) {
+            return cause;
+        }
+        return failure.outcome() == Outcome.NOT_APPLIED
+                ? first
+                : new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(failure.getMessage()), null);
     }
 
     private static boolean gotNoResponse(Throwable failure) {

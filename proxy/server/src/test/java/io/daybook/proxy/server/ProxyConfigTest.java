@@ -46,7 +46,8 @@ class ProxyConfigTest {
     void readsTheFailureTimeoutOrTurnsItOff() {
         assertThat(read(Map.of()).failureTimeout()).hasSeconds(2);
         assertThat(read(Map.of("proxy.failure-timeout", "5s")).failureTimeout()).hasSeconds(5);
-        assertThat(read(Map.of("proxy.failure-timeout", "off")).failureTimeout()).isZero();
+        assertThat(read(Map.of("proxy.failure-timeout", "off")).failureTimeout())
+                .isZero();
         assertThatThrownBy(() -> read(Map.of("proxy.failure-timeout", "10ms"))).hasMessageContaining("500ms");
     }
 
