@@ -67,7 +67,7 @@ public record ZooKeeperConfig(
         int id = section.integer("id", 0, 0, MemberAddress.ID_MAX);
         List<MemberAddress> servers = servers(section, id, port);
         Duration syncTimeout =
-                section.duration("sync-timeout", Duration.ofSeconds(4), Duration.ofSeconds(1), Duration.ofMinutes(1));
+                section.duration("sync-timeout", Duration.ofSeconds(2), Duration.ofSeconds(1), Duration.ofMinutes(1));
         Duration initTimeout =
                 section.duration("init-timeout", Duration.ofSeconds(10), Duration.ofSeconds(2), Duration.ofMinutes(10));
         TlsMigration migration = migration(section.section("tls"));

@@ -198,7 +198,7 @@ final class HandleFactory implements ZookeeperFactory {
                     uri.connectString(),
                     timeoutMillis,
                     event -> ZooKeeperSession.post(loop, () -> onEvent(event)),
-                    new ServerAddresses(resolver, addresses),
+                    new ServerAddresses(resolver, addresses, ServerProbe::responds),
                     connector.clientConfig());
             logins.logIn(client);
         }

@@ -145,7 +145,12 @@ final class ZooKeeperSession {
 
     /** Completes when the server names are resolved and the first connection attempt has begun. */
     CompletableFuture<Void> start() {
-        return CompletableFuture.runAsync(curator::start, loop);
+        return CompletableFuture.runAsync(
+                () -> {
+                    curator.start();
+                    new SilentServerWatch(handles, loop).tick();
+                },
+                loop);
     }
 
     /**

@@ -11,6 +11,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A ZooKeeper client that exposes the last transaction id (zxid) it has seen, and closes without blocking. It never
@@ -32,6 +33,26 @@ final class ZxidClient extends ZooKeeper {
         return testableLocalSocketAddress() instanceof InetSocketAddress local
                 ? local.getHostString()
                 : "an unknown host";
+    }
+
+    /** Returns the address of the server in the current connection, or null if there is none. */
+    @Nullable
+    InetSocketAddress server() {
+        return testableRemoteSocketAddress() instanceof InetSocketAddress remote ? remote : null;
+    }
+
+    /** Sends a cheap read. Completes when any response arrives, or the connection is lost. */
+    CompletableFuture<Void> ping() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        exists("/", false, (code, path, context, stat) -> done.complete(null), null);
+        return done;
+    }
+
+    /** Closes the connection, so that the session continues on the next server. May block. */
+    void reconnect() throws IOException {
+        getTestable().closeSocket();
+        // The client's thread notices the closed socket only when it has something to send.
+        exists("/", false, (code, path, context, stat) -> {}, null);
     }
 
     long lastZxid() {

@@ -21,7 +21,7 @@ class ServerAddressesTest {
     @Test
     void triesTheLostServerLastAndWithoutABackoff() {
         ServerResolver resolver = resolved(host -> address(host, 1), 3);
-        ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve());
+        ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve(), server -> true);
         InetSocketAddress lost = addresses.next(0);
         for (int failover = 0; failover < 30; failover++) {
             addresses.onConnected();
@@ -33,6 +33,30 @@ class ServerAddressesTest {
                     .doesNotHaveDuplicates();
             assertThat(addresses.next(Long.MAX_VALUE)).isEqualTo(lost);
         }
+    }
+
+    @Test
+    void skipsASilentServerOnlyDuringTheFirstAttemptsAfterALostConnection() {
+        ServerResolver resolver = resolved(host -> address(host, 1), 3);
+        ServerAddresses addresses = new ServerAddresses(
+                resolver, resolver.resolve(), server -> !server.getHostString().equals("a"));
+        addresses.next(0);
+        addresses.onConnected();
+
+        assertThat(Stream.generate(() -> addresses.next(Long.MAX_VALUE).getHostString())
+                        .limit(10))
+                .containsOnly("b", "c");
+        assertThat(Stream.generate(() -> addresses.next(0).getHostString()).limit(6))
+                .contains("a");
+    }
+
+    @Test
+    void suppliesAnAddressIfAllProbesFail() {
+        ServerResolver resolver = resolved(host -> address(host, 1), 3);
+        ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve(), server -> false);
+        addresses.onConnected();
+
+        assertThat(addresses.next(Long.MAX_VALUE)).isIn(resolver.known());
     }
 
     @Test
@@ -48,7 +72,7 @@ class ServerAddressesTest {
                     return address(host, 1);
                 },
                 1);
-        ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve());
+        ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve(), server -> true);
 
         assertThat(List.of(addresses.next(0), addresses.next(0)))
                 .extracting(InetSocketAddress::getHostString)
@@ -89,7 +113,9 @@ class ServerAddressesTest {
                 },
                 0);
 
-        assertThat(new ServerAddresses(resolver, resolver.resolve()).next(0).isUnresolved())
+        assertThat(new ServerAddresses(resolver, resolver.resolve(), server -> true)
+                        .next(0)
+                        .isUnresolved())
                 .isTrue();
     }
 
