@@ -20,7 +20,7 @@ spec:
   serviceName: {{ include "daybook.name" $bookie }}
   replicas: {{ .Values.bookie.replicas }}
   podManagementPolicy: Parallel
-  # Clients avoid a restarted bookie until they have resolved its new address and its quarantine has ended.
+  # Clients need time to resolve a restarted bookie's new address.
   minReadySeconds: 30
   selector:
     matchLabels: {{- include "daybook.selector" $bookie | nindent 6 }}

@@ -200,7 +200,7 @@ final class LedgerStopCheck {
 
     /**
      * Finds the bookies that lack the latest entries of the open fragment. The writer may not be using them: after a
-     * quick restart, a bookie gets its slot back only when its quarantine has expired (R46f). An idle writer then starts
+     * failure, a bookie may get its slot back only when its quarantine has expired (R46f). An idle writer then starts
      * a new fragment (R46h), so only a ledger without a writer stays in this state permanently.
      */
     private Promise<List<BookieId>> leftOutByWriter(List<BookieId> candidates) {

@@ -31,6 +31,7 @@ import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.transport.BookieResolver;
 import io.daybook.ledger.transport.ConnectionPool;
 import io.daybook.ledger.transport.PoolConfig;
+import io.daybook.ledger.transport.ResponseGaps;
 import io.daybook.ledger.transport.WireChoice;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -109,9 +110,15 @@ public final class LedgerClientFactory {
                         + 2 * Math.min(overflowLimit, config.bookieBudget().bytes()));
         PoolConfig poolConfig = PoolConfig.of(
                 config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_FOR_ADDS_AND_READS, queueSizeMax);
+        ResponseGaps gaps = new ResponseGaps();
         return (registry, loop) -> {
             ConnectionPool pool = new ConnectionPool(
-                    transport, loop, new RegistryResolver(registry, new FeatureCache(registry)), poolConfig, metrics);
+                    transport,
+                    loop,
+                    new RegistryResolver(registry, new FeatureCache(registry)),
+                    poolConfig,
+                    metrics,
+                    gaps);
             return new ClientLoop.Connections(pool, pool::close);
         };
     }

@@ -91,6 +91,7 @@ final class QuorumLedgerClient implements LedgerClient {
         this.clientLoops = clientLoops;
         this.metrics = metrics;
         clientLoops.forEach((loop, clientLoop) -> watches.add(registry.watch(clientLoop::onMembership, loop)));
+        clientLoops.forEach((loop, clientLoop) -> watches.add(metadata.watchSession(clientLoop::onSession, loop)));
         List<Runnable> closeSteps = new ArrayList<>();
         Duration addTimeout = clientLoops.values().iterator().next().config().addTimeout();
         closeSteps.add(() -> endHandles(pendingAddsTimeout(addTimeout)));

@@ -115,10 +115,11 @@ public final class BookieRegistry implements AutoCloseable {
                 loop,
                 () -> store.get(path(bookie, false), loop)
                         .thenCompose(node -> node != null
-                                ? loop.<@Nullable RegisteredBookie>completed(decoded(bookie, false, node))
+                                ? loop.<@Nullable RegisteredBookie>completed(RegisteredBookie.of(bookie, false, node))
                                 : store.get(path(bookie, true), loop)
-                                        .thenApply(readOnlyNode ->
-                                                readOnlyNode == null ? null : decoded(bookie, true, readOnlyNode))));
+                                        .thenApply(readOnlyNode -> readOnlyNode == null
+                                                ? null
+                                                : RegisteredBookie.of(bookie, true, readOnlyNode))));
     }
 
     /** Reads all registrations, bypassing the cached list. Omits those that cannot be parsed. */
@@ -230,9 +231,5 @@ public final class BookieRegistry implements AutoCloseable {
 
     private boolean isOwnedByThisSession(Node node) {
         return node.ephemeralOwner() == store.sessionId();
-    }
-
-    private static RegisteredBookie decoded(BookieId bookie, boolean readOnly, Node node) {
-        return RegisteredBookie.of(bookie, readOnly, BookieServiceInfo.decode(bookie, node.data()));
     }
 }

@@ -259,6 +259,11 @@ public final class LedgerMetadataStore {
         return store.watch(path(id), changed, loop);
     }
 
+    /** Calls {@code listener} on {@code loop} when the state of the connection to the store changes. */
+    public MetaStore.Watch watchSession(MetaStore.SessionListener listener, Loop loop) {
+        return store.watchSession(listener, loop);
+    }
+
     private Promise<NewLedger> createWithNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
         // An application may have chosen the generated id before, and may have deleted that ledger.
         return ids.next(loop)

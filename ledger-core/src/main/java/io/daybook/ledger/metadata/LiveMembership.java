@@ -135,8 +135,7 @@ final class LiveMembership {
         return store.get(path, loop).thenAccept(node -> {
             try {
                 if (node != null) {
-                    BookieServiceInfo info = BookieServiceInfo.decode(id, node.data());
-                    (isReadOnly ? readOnly : writable).put(id, RegisteredBookie.of(id, isReadOnly, info));
+                    (isReadOnly ? readOnly : writable).put(id, RegisteredBookie.of(id, isReadOnly, node));
                 }
             } catch (MalformedMetadataException unreadable) {
                 LOG.warn("ignoring bookie {}: {}", id, unreadable.getMessage());

@@ -39,6 +39,13 @@ public record Membership(
         return bookie != null ? bookie : readOnly.get(id);
     }
 
+    /** Returns whether {@code id} is registered, but was not in {@code earlier}, or in another session. */
+    public boolean hasRegisteredSince(Membership earlier, BookieId id) {
+        RegisteredBookie now = find(id);
+        RegisteredBookie before = earlier.find(id);
+        return now != null && (before == null || before.session() != now.session());
+    }
+
     /** Returns the ids of the bookies that are in this snapshot but not in {@code other}. */
     Set<BookieId> without(Membership other) {
         Set<BookieId> missing = new TreeSet<>(writable.keySet());

@@ -2,6 +2,7 @@ package io.daybook.ledger.metadata;
 
 import io.daybook.base.Internal;
 import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import java.util.Collections;
 import java.util.Set;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param readOnly whether the bookie rejects new ledgers
  * @param properties all published properties, by key
  * @param admin the address of the admin server, or null if there is none
+ * @param session the metadata session that owns the registration, or 0 if it is unknown; a restart changes it
  * @hidden
  */
 @Internal
@@ -27,10 +29,21 @@ public record RegisteredBookie(
         @Nullable HostPort address,
         boolean readOnly,
         SortedMap<String, String> properties,
-        @Nullable HostPort admin) {
+        @Nullable HostPort admin,
+        long session) {
 
     public RegisteredBookie {
         properties = Collections.unmodifiableSortedMap(new TreeMap<>(properties));
+    }
+
+    /** Creates a registration whose session is unknown. */
+    public RegisteredBookie(
+            BookieId id,
+            @Nullable HostPort address,
+            boolean readOnly,
+            SortedMap<String, String> properties,
+            @Nullable HostPort admin) {
+        this(id, address, readOnly, properties, admin, 0);
     }
 
     /** Creates the registration of a bookie without an admin server. */
@@ -39,8 +52,10 @@ public record RegisteredBookie(
         this(id, address, readOnly, properties, null);
     }
 
-    static RegisteredBookie of(BookieId id, boolean readOnly, BookieServiceInfo info) {
-        return new RegisteredBookie(id, info.address(), readOnly, info.properties(), info.admin());
+    static RegisteredBookie of(BookieId id, boolean readOnly, MetaStore.Node node) {
+        BookieServiceInfo info = BookieServiceInfo.decode(id, node.data());
+        return new RegisteredBookie(
+                id, info.address(), readOnly, info.properties(), info.admin(), node.ephemeralOwner());
     }
 
     /** Returns the bookie's extensions to BookKeeper. The set is empty for a BookKeeper bookie. */

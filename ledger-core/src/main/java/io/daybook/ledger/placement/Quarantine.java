@@ -53,6 +53,11 @@ public final class Quarantine {
         members.put(bookie, new Period(now, duration, reason));
     }
 
+    /** Ends the quarantine of {@code bookie}, and forgets its failures. */
+    public synchronized void release(BookieId bookie) {
+        members.remove(bookie);
+    }
+
     /** Returns whether {@code bookie} is quarantined now. */
     public synchronized boolean contains(BookieId bookie) {
         Period period = members.get(bookie);

@@ -19,6 +19,7 @@ import io.daybook.ledger.session.ReadMetrics;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,7 @@ final class LacQuery {
     private final long knownLac;
     private final EntryDigest digest;
     private final ReadMetrics metrics;
+    private final Predicate<BookieId> silent;
     private final Promise<Long> result;
 
     /** Why bookies gave no valid response. */
@@ -50,7 +52,9 @@ final class LacQuery {
     /** A bit mask of the slots that gave a valid response. */
     private long covered;
 
-    private int responses;
+    /** The bookies that have neither responded nor failed. */
+    private final List<BookieId> awaited = new ArrayList<>();
+
     private long highestLac = -1;
 
     private LacQuery(
@@ -60,6 +64,7 @@ final class LacQuery {
         this.knownLac = knownLac;
         this.digest = digest;
         this.metrics = clientLoop.readMetrics();
+        this.silent = clientLoop::isSilent;
         this.result = clientLoop.loop().promise();
     }
 
@@ -69,7 +74,7 @@ final class LacQuery {
      *
      * @param knownLac {@link #FULL_COVERAGE}, or the LAC that the caller already knows. In the second case, the first
      *     response with a higher LAC completes the query. If no response is higher, the query waits until all bookies
-     *     have responded or failed, and needs one valid response.
+     *     have responded, have failed or are known to be silent, and needs one valid response.
      */
     static Promise<Long> start(
             LedgerId ledger,
@@ -81,6 +86,7 @@ final class LacQuery {
         LacQuery query = new LacQuery(ledger, metadata.replication(), knownLac, digest, clientLoop);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
         List<BookieId> bookies = metadata.lastFragment().bookies();
+        query.awaited.addAll(bookies);
         for (int i = 0; i < bookies.size(); i++) {
             int slot = i;
             Futures.whenDone(
@@ -99,7 +105,7 @@ final class LacQuery {
 
     private void onResponse(
             int slot, BookieId bookie, Response.@Nullable ReadLac response, @Nullable Throwable failure) {
-        responses++;
+        awaited.remove(bookie);
         if (response == null) {
             LOG.debug("ledger={} bookie={} did not return its LAC: {}", ledger, bookie, String.valueOf(failure));
             problems.add(
@@ -114,9 +120,10 @@ final class LacQuery {
             problems.add("bookie %s responded with %s".formatted(bookie, response.status()));
             response.release();
         }
-        boolean last = responses == replication.ensemble();
-        boolean enough =
-                knownLac == FULL_COVERAGE ? replication.covers(covered) : highestLac > knownLac || last && covered != 0;
+        boolean last = awaited.isEmpty();
+        boolean enough = knownLac == FULL_COVERAGE
+                ? replication.covers(covered)
+                : highestLac > knownLac || (covered != 0 && awaited.stream().allMatch(silent));
         if (enough) {
             // Later responses complete the promise again, which has no effect.
             result.complete(highestLac);

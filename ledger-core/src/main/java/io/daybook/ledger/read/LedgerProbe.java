@@ -16,7 +16,9 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,22 +36,31 @@ final class LedgerProbe {
     private final EntryDigest digest;
     private final TailWatch tail;
     private final boolean quorumSuffices;
+    private final Predicate<BookieId> silent;
     private final Promise<Probe> result;
     private @Nullable LedgerEntry newest;
-    private int responses;
+    // The bookies that have neither responded nor failed.
+    private final List<BookieId> awaited;
 
     // Bit masks of slots.
     private long responded;
     private long unfenced;
 
     private LedgerProbe(
-            LedgerId ledger, EntryDigest digest, TailWatch tail, boolean quorumSuffices, Promise<Probe> result) {
+            LedgerId ledger,
+            EntryDigest digest,
+            TailWatch tail,
+            boolean quorumSuffices,
+            Predicate<BookieId> silent,
+            Promise<Probe> result) {
         this.ledger = ledger;
         this.replication = tail.metadata().replication();
         this.digest = digest;
         this.tail = tail;
         this.quorumSuffices = quorumSuffices;
         this.result = result;
+        this.silent = silent;
+        this.awaited = new ArrayList<>(tail.metadata().lastFragment().bookies());
     }
 
     /** Completes {@code result} as {@link LedgerReader#probe} describes. */
@@ -61,26 +72,27 @@ final class LedgerProbe {
             boolean quorumSuffices,
             ClientLoop clientLoop,
             Promise<Probe> result) {
-        LedgerProbe probe = new LedgerProbe(ledger, digest, tail, quorumSuffices, result);
+        LedgerProbe probe = new LedgerProbe(ledger, digest, tail, quorumSuffices, clientLoop::isSilent, result);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value(), firstWantedEntry);
         List<BookieId> bookies = tail.metadata().lastFragment().bookies();
         for (int i = 0; i < bookies.size(); i++) {
             long slot = 1L << i;
+            BookieId bookie = bookies.get(i);
             Futures.whenDone(
                     clientLoop
                             .bookies()
                             .call(
-                                    bookies.get(i),
+                                    bookie,
                                     request,
                                     Response.ReadLac.class,
                                     clientLoop.config().readTimeout()),
                     result.loop(),
-                    (response, failure) -> probe.onResponse(slot, response));
+                    (response, failure) -> probe.onResponse(bookie, slot, response));
         }
     }
 
-    private void onResponse(long slot, Response.@Nullable ReadLac response) {
-        responses++;
+    private void onResponse(BookieId bookie, long slot, Response.@Nullable ReadLac response) {
+        awaited.remove(bookie);
         boolean valid = false;
         if (response != null && !result.isDone() && response.status() == Status.OK) {
             valid = merge(response);
@@ -91,12 +103,15 @@ final class LedgerProbe {
         Boolean fenced = valid && response != null ? response.fenced() : null;
         responded |= valid ? slot : 0;
         unfenced |= Boolean.FALSE.equals(fenced) ? slot : 0;
-        boolean last = responses == replication.ensemble();
+        boolean last = awaited.isEmpty();
         boolean proven = !replication.covers(~unfenced) && replication.covers(responded);
         if (result.isDone() || Boolean.TRUE.equals(fenced) || (!valid && !quorumSuffices)) {
             finish(false);
         } else if (last || (proven && quorumSuffices)) {
             finish(proven);
+        } else if (!quorumSuffices && awaited.stream().allMatch(silent)) {
+            // A timeout would have the same result.
+            finish(false);
         }
     }
 

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * polls.
  *
  * <ul>
- *   <li>A bookie that recently failed a read is polled only if all others have failed too. When a poll fails, the next
+ *   <li>A bookie that is silent or recently failed a read is polled only if all others have failed too. When a poll fails, the next
  *       healthy bookie is polled immediately.
  *   <li>If one poll times out normally and the other does not return soon after, the other is abandoned.
  *   <li>After a response that arrives early without progress, the next poll is delayed with exponential backoff until
@@ -110,6 +110,9 @@ final class TailWatch {
 
     /** The second poll of this round. */
     private @Nullable LongPoll secondPoll;
+
+    /** Whether the second poll replaces one that ended early, so that the two do not time out together. */
+    private boolean staggered;
 
     private Duration backoff = INITIAL_BACKOFF;
 
@@ -404,6 +407,7 @@ final class TailWatch {
         Duration timeout = pollTimeout();
         if (pollsInFlight == 0) {
             firstPoll = poll;
+            staggered = false;
         } else {
             secondPoll = poll;
         }
@@ -467,7 +471,7 @@ final class TailWatch {
             int replica = (nextReplica + i) % copies;
             BookieId bookie = bookie(fragment, entry, replica);
             if (pollsInFlight == 0 || firstPoll == null || !bookie.equals(firstPoll.bookie)) {
-                if (!clientLoop.slowBookies().contains(bookie)) {
+                if (!clientLoop.replicas().isAvoided(bookie)) {
                     return replica;
                 }
                 lastResort = lastResort < 0 ? replica : lastResort;
@@ -573,8 +577,8 @@ final class TailWatch {
         cancelTimer();
         timer = loop.schedule(leftNanos + 2 * SECOND_POLL_DELAY.toNanos(), () -> {
             timer = null;
-            LongPoll other = firstPoll != null && firstPoll.finished ? secondPoll : firstPoll;
-            if (other != null) {
+            LongPoll other = remainingPoll();
+            if (other != null && !staggered) {
                 clientLoop.slowBookies().add(other.bookie, "does not respond to long polls");
             }
             nextRound();
@@ -596,23 +600,36 @@ final class TailWatch {
                 idleLac = Long.MIN_VALUE;
                 idleFailureNanos = OptionalLong.of(loop.clock().nanos());
                 nextRound();
+            } else if (!failed) {
+                // The remaining poll's bookie may hang, so it must not stay the only one that is polled.
+                firstPoll = remainingPoll();
+                staggered = true;
+                pollAfterBackoff();
             }
             return;
         }
         Fragment fragment = metadata().lastFragment();
         long entry = lastAddConfirmed + 1;
-        if (failed && !clientLoop.slowBookies().contains(bookie(fragment, entry, next(fragment, entry)))) {
+        if (failed && !clientLoop.replicas().isAvoided(bookie(fragment, entry, next(fragment, entry)))) {
             // Retry immediately. This terminates, because each bookie that fails is marked as slow.
             sendPoll();
         } else {
-            cancelTimer();
-            timer = loop.schedule(backoff.toNanos(), () -> {
-                timer = null;
-                sendPoll();
-            });
-            Duration doubled = backoff.multipliedBy(2);
-            backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
+            pollAfterBackoff();
         }
+    }
+
+    private @Nullable LongPoll remainingPoll() {
+        return firstPoll != null && firstPoll.finished ? secondPoll : firstPoll;
+    }
+
+    private void pollAfterBackoff() {
+        cancelTimer();
+        timer = loop.schedule(backoff.toNanos(), () -> {
+            timer = null;
+            sendPoll();
+        });
+        Duration doubled = backoff.multipliedBy(2);
+        backoff = doubled.compareTo(MAX_BACKOFF) < 0 ? doubled : MAX_BACKOFF;
     }
 
     /**

@@ -15,7 +15,11 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.session.DecisionTrace;
 import io.daybook.ledger.session.RecoveryLimits;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -199,9 +203,8 @@ final class LedgerRecovery {
 
     private void onFenced(boolean coveredBefore) {
         if (!fences().allResponded()) {
-            if (fences().covers() && !coveredBefore) {
-                effects.startTimer(
-                        attempt, TimerKind.FENCE, 0, limits.fenceGrace().toNanos());
+            if (fences().covers()) {
+                startGrace(TimerKind.FENCE, 0, limits.fenceGrace(), coveredBefore, slot -> !fences().responded(slot));
             }
         } else if (fences().covers()) {
             read();
@@ -210,6 +213,22 @@ final class LedgerRecovery {
                     "ledger %s cannot be recovered now: too few of %s could be fenced (slots %s); try again when more are up"
                             .formatted(ledger, fences().snapshot().bookies(), fences()),
                     null));
+        }
+    }
+
+    /**
+     * Starts a grace period, which counts from when the last of the {@code awaited} slots stopped responding (R53).
+     *
+     * @param running whether the period has been started for more slots, in which case it may now end earlier
+     */
+    private void startGrace(TimerKind kind, long number, Duration grace, boolean running, IntPredicate awaited) {
+        long silentNanos = IntStream.range(0, metadata().replication().ensemble())
+                .filter(awaited)
+                .mapToLong(slot -> effects.silentNanos(fences().bookie(slot)))
+                .min()
+                .orElse(0);
+        if (!running || silentNanos > 0) {
+            effects.startTimer(attempt, kind, number, Math.max(0, grace.toNanos() - silentNanos));
         }
     }
 
@@ -272,7 +291,7 @@ final class LedgerRecovery {
             return;
         }
         scan().onReply(slot, entry, evidence, copy);
-        decide();
+        decide(entry);
     }
 
     /**
@@ -291,14 +310,16 @@ final class LedgerRecovery {
             return;
         }
         scan().onBulkReply(slot, first, count, tried, copies);
-        decide();
+        decide(first);
     }
 
     /**
      * Writes back the entries that are known to exist, in order, and acts on the verdict for the next entry. Then reads
      * further ahead.
+     *
+     * @param respondedFor the entry for which a response has just arrived
      */
-    private void decide() {
+    private void decide(long respondedFor) {
         long before = scan().undecided();
         while (scan().verdict() == RecoveryScan.Verdict.PRESENT) {
             writeBack().add(scan().undecided(), scan().takePresent());
@@ -308,13 +329,10 @@ final class LedgerRecovery {
             case ABSENT -> end(entry - 1);
             case UNDECIDABLE -> failUndecided(entry);
             case ABSENT_SO_FAR -> {
-                if (absenceGraceFor != entry) {
+                boolean running = absenceGraceFor == entry;
+                if (!running || respondedFor == entry) {
                     absenceGraceFor = entry;
-                    effects.startTimer(
-                            attempt,
-                            TimerKind.ABSENCE,
-                            entry,
-                            limits.absenceGrace().toNanos());
+                    startGrace(TimerKind.ABSENCE, entry, limits.absenceGrace(), running, scan()::awaits);
                 }
             }
             // More responses are needed.
@@ -539,7 +557,7 @@ final class LedgerRecovery {
 
     /**
      * The actions that a recovery asks its driver to perform. An implementation must report results as later events,
-     * not from inside the call, except for the return values of {@link #pick} and {@link #bulkRead}.
+     * not from inside the call, except for return values.
      */
     interface Effects {
 
@@ -574,6 +592,16 @@ final class LedgerRecovery {
 
         /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
         Choice pick(Replication replication, List<BookieId> members, List<Integer> slots);
+
+        /** Chooses replacements like {@link #pick}, but accepts quarantined bookies that may have recovered (R46j). */
+        default Choice pickQuarantined(Replication replication, List<BookieId> members, List<Integer> slots) {
+            return new Choice(List.of(), slots.size(), Map.of());
+        }
+
+        /** Returns for how long {@code bookie} has sent nothing although a response was due. */
+        default long silentNanos(BookieId bookie) {
+            return 0;
+        }
 
         /** Reports that {@code bookie} failed, so that other operations can avoid it. */
         void bookieFailed(BookieId bookie, String why);

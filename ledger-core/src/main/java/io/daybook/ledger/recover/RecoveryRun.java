@@ -31,6 +31,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,6 +59,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     // The force (journal sync) requests sent to Apache BookKeeper bookies, one per connection; see
     // confirmAbsenceWithForce.
     private final Map<BookieSession, Promise<Response.Force>> forceRequests = new LinkedHashMap<>();
+    private final Set<BookieId> failedBookies = new TreeSet<>();
     private final Promise<Recovered> result;
     private final long startedNanos;
     // Whether to use batch reads. Set to false if a batch read gets no response and no earlier batch read has had one.
@@ -261,7 +264,18 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     }
 
     @Override
+    public Choice pickQuarantined(Replication replication, List<BookieId> members, List<Integer> slots) {
+        return clientLoop.replacements(replication, members, slots, bookie -> !failedBookies.contains(bookie));
+    }
+
+    @Override
+    public long silentNanos(BookieId bookie) {
+        return bookies.silentNanos(bookie);
+    }
+
+    @Override
     public void bookieFailed(BookieId bookie, String why) {
+        failedBookies.add(bookie);
         LOG.warn("ledger={} bookie={} failed during recovery: {}", ledger, bookie, why);
         clientLoop.quarantine().add(bookie, why);
     }

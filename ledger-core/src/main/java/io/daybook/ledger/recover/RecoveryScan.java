@@ -227,6 +227,11 @@ final class RecoveryScan {
         return undecided;
     }
 
+    /** Returns whether {@code slot} has yet to respond for entry {@link #undecided()}. */
+    boolean awaits(int slot) {
+        return replication.holds(slot, undecided) && (responded[indexOf(undecided)] & 1L << slot) == 0;
+    }
+
     /** Returns the current verdict for entry {@link #undecided()}. */
     Verdict verdict() {
         if (undecided == nextRead) {

@@ -156,6 +156,7 @@ final class WriteBack {
         trace.note("slot %s: %s %s", slot, ensemble.member(slot), why);
         effects.bookieFailed(ensemble.member(slot), why);
         EnsembleChange.Plan plan = change.plan((members, slots) -> effects.pick(replication, members, slots));
+        plan = change.orLastResort(plan, (members, slots) -> effects.pickQuarantined(replication, members, slots));
         if (plan.verdict() == EnsembleChange.Verdict.CHANGE && ++ensembleChanges > ENSEMBLE_CHANGES_MAX) {
             return new LedgerException.RecoveryUndecided(
                     "ledger %s cannot be recovered now: bookies were replaced %d times while entries were written back, and then %s failed; try again when more bookies are up"

@@ -3,6 +3,7 @@ package io.daybook.ledger.session;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PassClock;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Clock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
@@ -21,8 +22,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The client state that all writers, readers and recoveries on one event loop share: the bookie connections, the list
@@ -39,6 +44,9 @@ public final class ClientLoop {
 
     /** The maximum factor by which repeated failures lengthen a bookie's quarantine. */
     private static final int QUARANTINE_GROWTH = 4;
+
+    /** How long a bookie may send nothing while a response is due, before reads and placement prefer others. */
+    private static final Duration SILENCE_MAX = Duration.ofSeconds(1);
 
     private final Loop loop;
     private final Connections connections;
@@ -61,6 +69,8 @@ public final class ClientLoop {
     private final AddBatcher batcher;
     private final Set<Handle> handles = new LinkedHashSet<>();
     private final Promise<Void> handlesClosed;
+    private Membership lastMembership;
+    private boolean metadataSuspended;
     private boolean closed;
 
     public ClientLoop(
@@ -85,6 +95,7 @@ public final class ClientLoop {
         this.placement = placement;
         this.registered = registered;
         this.membership = membership;
+        this.lastMembership = membership.get();
         this.features = features;
         this.readMetrics = readMetrics;
         this.metrics = new ClientMetrics(readMetrics.metrics());
@@ -94,7 +105,8 @@ public final class ClientLoop {
         this.quarantine = quarantine;
         this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
         this.lacRateLimiter = new LacAnnouncer.RateLimiter(loop);
-        this.replicas = new ReplicaSelector(slowBookies, config.hedgeDelay().toNanos());
+        this.replicas = new ReplicaSelector(
+                slowBookies, this::isSilent, config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
     }
 
@@ -162,6 +174,11 @@ public final class ClientLoop {
         return slowBookies;
     }
 
+    /** Returns whether {@code bookie} appears to hang, although its requests may not have timed out yet. */
+    public boolean isSilent(BookieId bookie) {
+        return bookies().silentNanos(bookie) >= SILENCE_MAX.toNanos();
+    }
+
     /** Returns the rate limiter for the explicit LAC updates of this loop's writers. */
     public LacAnnouncer.RateLimiter lacRateLimiter() {
         return lacRateLimiter;
@@ -205,17 +222,38 @@ public final class ClientLoop {
     }
 
     /**
-     * Chooses the ensemble of a new ledger. Quarantined bookies are used only if there are too few others, because they
-     * may well be healthy again.
+     * Chooses the ensemble of a new ledger. Silent and quarantined bookies are used only if there are too few others,
+     * because they may well be healthy again.
      */
     public Choice newEnsemble(Replication replication) {
-        Choice choice = placement.newEnsemble(replication, candidates(), quarantine.reasons());
-        return choice.complete() ? choice : placement.newEnsemble(replication, candidates(), Map.of());
+        Function<Map<BookieId, String>, Choice> choose =
+                excluded -> placement.newEnsemble(replication, candidates(), excluded);
+        Choice choice = preferResponsive(quarantine.reasons(), choose);
+        return choice.complete() ? choice : preferResponsive(Map.of(), choose);
     }
 
     /** Chooses replacements for the ensemble positions whose bookies failed, excluding quarantined bookies (R46). */
     public Choice replacements(Replication replication, List<BookieId> members, List<Integer> slots) {
-        return placement.replacements(replication, members, slots, candidates(), quarantine.reasons());
+        return replacements(replication, members, slots, quarantined -> false);
+    }
+
+    /** Chooses replacements, which may include the quarantined bookies that are {@code acceptable} (R46j). */
+    public Choice replacements(
+            Replication replication, List<BookieId> members, List<Integer> slots, Predicate<BookieId> acceptable) {
+        Map<BookieId, String> quarantined = quarantine.reasons();
+        quarantined.keySet().removeIf(acceptable);
+        return preferResponsive(
+                quarantined, excluded -> placement.replacements(replication, members, slots, candidates(), excluded));
+    }
+
+    /** Chooses without the {@code excluded} bookies, and if possible also without the silent ones. */
+    private Choice preferResponsive(Map<BookieId, String> excluded, Function<Map<BookieId, String>, Choice> choose) {
+        Map<BookieId, String> avoided = new TreeMap<>(excluded);
+        candidates().writable().stream()
+                .filter(this::isSilent)
+                .forEach(bookie -> avoided.putIfAbsent(bookie, "does not respond"));
+        Choice choice = choose.apply(avoided);
+        return choice.complete() || avoided.size() == excluded.size() ? choice : choose.apply(excluded);
     }
 
     /** Registers an open handle. If the client is already closed, the handle is closed immediately. */
@@ -233,7 +271,27 @@ public final class ClientLoop {
         }
     }
 
+    /** Records the state of the connection to the metadata store. */
+    public void onSession(MetaStore.Session state) {
+        metadataSuspended = state == MetaStore.Session.SUSPENDED;
+    }
+
+    /** Returns whether the metadata store is known to be unreachable. */
+    public boolean isMetadataSuspended() {
+        return metadataSuspended;
+    }
+
+    /** Forgets the failures of bookies that have registered again, and then notifies the handles. */
     public void onMembership() {
+        Membership now = membership.get();
+        Stream.concat(now.writable().keySet().stream(), now.readOnly().keySet().stream())
+                .filter(bookie -> now.hasRegisteredSince(lastMembership, bookie))
+                .forEach(bookie -> {
+                    quarantine.release(bookie);
+                    slowBookies.release(bookie);
+                    bookies().onRegistered(bookie);
+                });
+        lastMembership = now;
         new ArrayList<>(handles).forEach(Handle::onMembership);
     }
 

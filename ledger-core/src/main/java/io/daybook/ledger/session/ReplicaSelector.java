@@ -7,13 +7,14 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.placement.Quarantine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the order in which the replicas of an entry are read, and decides when to send a speculative (hedged) read to
  * a second bookie.
  *
- * <p><b>Order.</b> Bookies that recently failed or were slow come last. Consecutive entries are grouped into
+ * <p><b>Order.</b> Bookies that are silent, or recently failed or were slow, come last. Consecutive entries are grouped into
  * <i>runs</i> of a few megabytes. All entries of a run are read from the same bookies if possible, so that their disks
  * read sequentially.
  *
@@ -37,6 +38,7 @@ public final class ReplicaSelector {
     public static final int BURST = 10;
 
     private final Quarantine slow;
+    private final Predicate<BookieId> silent;
     private final long delayMaxNanos;
     private final Latencies singleEntryLatencies = new Latencies();
     private final Latencies multiEntryLatencies = new Latencies();
@@ -46,11 +48,18 @@ public final class ReplicaSelector {
      * Creates the selector.
      *
      * @param slow the bookies that recently failed or were slow
+     * @param silent tests whether a bookie appears to hang
      * @param delayMaxNanos the maximum hedge delay, which also applies until enough latencies are known
      */
-    ReplicaSelector(Quarantine slow, long delayMaxNanos) {
+    ReplicaSelector(Quarantine slow, Predicate<BookieId> silent, long delayMaxNanos) {
         this.slow = slow;
+        this.silent = silent;
         this.delayMaxNanos = delayMaxNanos;
+    }
+
+    /** Returns whether reads should try {@code bookie} last. */
+    public boolean isAvoided(BookieId bookie) {
+        return slow.contains(bookie) || silent.test(bookie);
     }
 
     /**
@@ -74,7 +83,7 @@ public final class ReplicaSelector {
         int bad = copies;
         for (int i = 0; i < copies; i++) {
             BookieId bookie = fragment.bookies().get(replication.slot(entry, (preferred + i) % copies));
-            if (slow.contains(bookie)) {
+            if (isAvoided(bookie)) {
                 order[--bad] = bookie;
             } else {
                 order[good++] = bookie;

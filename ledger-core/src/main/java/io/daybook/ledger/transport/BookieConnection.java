@@ -43,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Timeouts.</b> One timer is set for the earliest deadline, and all requests are checked when it fires. Most
  * requests complete long before their deadline, so the timer fires about once per timeout period regardless of the
  * request rate. An add gets more time while responses to earlier adds or reads keep arriving, and a read while
- * responses to earlier reads do ({@link ResponseProgress}).
+ * responses to earlier reads do ({@link ResponseProgress}). A pause of this process
+ * postpones the check ({@link PauseTolerantTimer}).
  */
 final class BookieConnection {
     private static final int ABANDONED_MAX = 10_000;
@@ -70,6 +71,7 @@ final class BookieConnection {
     private final ResponseDecoder decoder;
 
     private final ReceiveIdleTimer idleTimer;
+    private final ResponseGaps.Gap gap;
     private final ResponseProgress addProgress;
     private final ResponseProgress readProgress;
     private final PendingTable sent = new PendingTable();
@@ -89,6 +91,9 @@ final class BookieConnection {
     // Why this side is closing the current connection.
     private @Nullable String closeReason;
     private boolean opening;
+    private @Nullable PauseTolerantTimer connectTimer;
+    // Whether the current attempt repeats one during which this process was paused.
+    private boolean reopening;
     // True while open() is on the stack. A failure must then be reported in a separate task, not inside the caller's
     // call.
     private boolean insideOpen;
@@ -114,7 +119,8 @@ final class BookieConnection {
             BookieResolver resolver,
             PoolConfig config,
             ByteBufAllocator allocator,
-            ConnectionMetrics metrics) {
+            ConnectionMetrics metrics,
+            ResponseGaps.Gap gap) {
         this.bookie = bookie;
         this.v3 = v3;
         this.loop = loop;
@@ -123,6 +129,7 @@ final class BookieConnection {
         this.config = config;
         this.allocator = allocator;
         this.metrics = metrics;
+        this.gap = gap;
         this.decoder = new ResponseDecoder(v3);
         this.idleTimer = new ReceiveIdleTimer(loop);
         this.addProgress = new ResponseProgress(loop);
@@ -144,6 +151,11 @@ final class BookieConnection {
 
     boolean hasTimedOutAdds() {
         return abandonedBytes > 0;
+    }
+
+    /** Lets the next request connect immediately. */
+    void resetBackoff() {
+        failures = 0;
     }
 
     private void trackAddBytes(long more) {
@@ -214,6 +226,13 @@ final class BookieConnection {
             idleTimer.restart();
         }
         sent.put(pending);
+        expectResponse(pending);
+    }
+
+    private void expectResponse(Pending pending) {
+        if (!pending.isLongPoll()) {
+            gap.onRequest(pending.startNanos());
+        }
         scheduleTimeout(pending.deadlineNanos);
     }
 
@@ -232,8 +251,9 @@ final class BookieConnection {
             request.release();
             return;
         }
-        scheduleTimeout(pending.deadlineNanos);
-        if (conn == null) {
+        expectResponse(pending);
+        if (conn == null && !opening) {
+            reopening = false;
             open();
         }
     }
@@ -269,15 +289,14 @@ final class BookieConnection {
     // ---- connecting
 
     private void open() {
-        if (opening) {
-            return;
-        }
         opening = true;
         int attemptId = ++attempt;
         long started = loop.clock().nanos();
-        Loop.Timer connectTimer = loop.schedule(
-                config.connectTimeout().toNanos(),
+        PauseTolerantTimer timeout = new PauseTolerantTimer(
+                loop,
+                started + config.connectTimeout().toNanos(),
                 () -> openingFailed(attemptId, "no connection within " + Durations.format(config.connectTimeout())));
+        connectTimer = timeout;
         var resolved = resolver.resolve(bookie, loop);
         insideOpen = true;
         Futures.whenDone(resolved, loop, (address, resolveFailure) -> {
@@ -285,22 +304,22 @@ final class BookieConnection {
                 return;
             }
             if (address == null) {
-                connectTimer.cancel();
+                timeout.cancel();
                 openingFailed(attemptId, message(resolveFailure));
                 return;
             }
             long spent = loop.clock().nanos() - started;
             var left = config.connectTimeout().minusNanos(spent);
-            connect(attemptId, address, left.isNegative() ? Duration.ZERO : left, connectTimer);
+            connect(attemptId, address, left.isNegative() ? Duration.ZERO : left, timeout);
         });
         insideOpen = false;
     }
 
-    private void connect(int attemptId, HostPort address, Duration timeout, Loop.Timer connectTimer) {
+    private void connect(int attemptId, HostPort address, Duration timeout, Loop.Timer attemptTimer) {
         Attempt handler = new Attempt(attemptId);
         Transport.Peer peer = new Transport.Peer(address, bookie.value(), resolver.requiresTls(bookie));
         Futures.whenDone(transport.connect(peer, loop, handler, timeout), loop, (opened, failure) -> {
-            connectTimer.cancel();
+            attemptTimer.cancel();
             if (opened == null) {
                 openingFailed(attemptId, message(failure));
             } else if (attemptId != attempt || !opening || closed) {
@@ -325,6 +344,13 @@ final class BookieConnection {
         if (attemptId != attempt || !opening) {
             return;
         }
+        if (connectTimer != null && connectTimer.hasSeenPause() && !reopening && !closed) {
+            // This process was paused, so the failure may say nothing about the bookie.
+            reopening = true;
+            open();
+            return;
+        }
+        gap.onConnectionFailed(loop.clock().nanos());
         opening = false;
         attempt++;
         metrics.connectFailures.increment();
@@ -407,6 +433,7 @@ final class BookieConnection {
         failures = 0;
         receivedResponse = true;
         idleTimer.onFrame();
+        gap.end();
         if (!waiting.isEmpty()) {
             sendWaiting();
         }
@@ -502,6 +529,7 @@ final class BookieConnection {
         if (!closed) {
             metrics.lost.increment();
         }
+        gap.onConnectionFailed(loop.clock().nanos());
         conn = null;
         opening = false;
         attempt++;
@@ -562,7 +590,7 @@ final class BookieConnection {
             timer.cancel();
         }
         timerAtNanos = deadlineNanos;
-        timer = loop.schedule(Math.max(0, deadlineNanos - loop.clock().nanos()), this::expire);
+        timer = new PauseTolerantTimer(loop, deadlineNanos, this::expire);
     }
 
     private boolean mayStillComplete(Pending overdue, long now) {

@@ -64,6 +64,14 @@ public interface Bookies {
         return false;
     }
 
+    /** Returns for how long {@code bookie} has sent nothing although a response was due, or 0 if none is due. */
+    default long silentNanos(BookieId bookie) {
+        return 0;
+    }
+
+    /** Forgets the connection failures of a bookie that has registered again, so that the next request reaches it. */
+    default void onRegistered(BookieId bookie) {}
+
     /**
      * A response, with the connection that carried it.
      *

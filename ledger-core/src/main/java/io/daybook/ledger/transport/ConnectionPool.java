@@ -31,6 +31,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     private final Loop loop;
     private final BookieResolver resolver;
     private final PoolConfig config;
+    private final ResponseGaps gaps;
     private final ByteBufAllocator allocator = Buffers.POOL;
 
     // All mutable state is confined to the loop.
@@ -48,6 +49,18 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
 
     /** Creates a pool that registers its metrics in {@code metrics}. */
     public ConnectionPool(Transport transport, Loop loop, BookieResolver resolver, PoolConfig config, Metrics metrics) {
+        this(transport, loop, resolver, config, metrics, new ResponseGaps());
+    }
+
+    /** Creates a pool that shares {@code gaps} with the pools of the client's other loops. */
+    public ConnectionPool(
+            Transport transport,
+            Loop loop,
+            BookieResolver resolver,
+            PoolConfig config,
+            Metrics metrics,
+            ResponseGaps gaps) {
+        this.gaps = gaps;
         this.transport = transport;
         this.loop = loop;
         this.resolver = resolver;
@@ -70,7 +83,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     }
 
     private BookieConnection connection(BookieId bookie, boolean v3) {
-        return new BookieConnection(bookie, v3, loop, transport, resolver, config, allocator, metrics);
+        return new BookieConnection(bookie, v3, loop, transport, resolver, config, allocator, metrics, gaps.of(bookie));
     }
 
     @Override
@@ -153,6 +166,21 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     public boolean hasTimedOutAdds(BookieId bookie) {
         ConnectionPair pair = bookies.get(bookie);
         return pair != null && (pair.v2.hasTimedOutAdds() || pair.v3.hasTimedOutAdds());
+    }
+
+    @Override
+    public long silentNanos(BookieId bookie) {
+        return gaps.of(bookie).nanos(clock.nanos());
+    }
+
+    @Override
+    public void onRegistered(BookieId bookie) {
+        gaps.of(bookie).end();
+        ConnectionPair pair = bookies.get(bookie);
+        if (pair != null) {
+            pair.v2.resetBackoff();
+            pair.v3.resetBackoff();
+        }
     }
 
     /** Closes all connections. Requests in flight fail, and later requests fail without being sent. */

@@ -43,6 +43,11 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
         return false;
     }
 
+    /** Returns whether a healthy bookie may hold this request without responding. */
+    boolean isLongPoll() {
+        return operation == Operation.READ && !isImmediateRead();
+    }
+
     void key(long a, long b) {
         keyA = a;
         keyB = b;

@@ -6,11 +6,11 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.placement.Choice;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The actions that an {@link AppendProtocol} asks its driver to perform. An implementation must report results as later
- * events, not from inside the call. Only the queries {@link #pick}, {@link #hasReturned}, {@link #outstandingBytes} and
- * {@link #ownOutstandingBytes} return their results directly.
+ * events, not from inside the call. Only queries, such as {@link #pick}, return their results directly.
  *
  * @param <T> the driver's context for an append, which is passed back when the append completes
  */
@@ -26,6 +26,21 @@ public interface AppendEffects<T> {
 
     /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
     Choice pick(List<BookieId> members, List<Integer> slots);
+
+    /** Chooses replacements like {@link #pick}, but accepts quarantined bookies that may have recovered (R46j). */
+    default Choice pickQuarantined(List<BookieId> members, List<Integer> slots) {
+        return new Choice(List.of(), slots.size(), Map.of());
+    }
+
+    /** Returns whether a failed bookie is worth another attempt if the writer would otherwise fail (R46j). */
+    default boolean mayHaveRecovered(BookieId bookie) {
+        return false;
+    }
+
+    /** Returns whether the metadata store is known to be unreachable. */
+    default boolean isMetadataSuspended() {
+        return false;
+    }
 
     /** Returns the bytes of unacknowledged adds to {@code bookie}, including those of other ledgers on this loop. */
     long outstandingBytes(BookieId bookie);

@@ -601,6 +601,21 @@ public final class AppendProtocol<T> {
         restore(slots);
     }
 
+    /** Takes back failed bookies that an ack quorum needs (R46f, R46j). Returns false if none is worth an attempt. */
+    private boolean restoreNeeded() {
+        if (neededLaggards() != 0) {
+            restoreOneLaggard();
+            return true;
+        }
+        long slots =
+                change.returnedSlots(effects::mayHaveRecovered) & ensemble.writeSetsWithoutAckQuorum(change.failed());
+        if (slots != 0) {
+            trace.note("tried again for the ack quorum: %s", change.describe(slots));
+            restore(slots);
+        }
+        return slots != 0;
+    }
+
     // ---- ensemble change (R46)
 
     /** Continues with the remaining bookies until the metadata can be written (R46c). */
@@ -626,9 +641,18 @@ public final class AppendProtocol<T> {
             return;
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
-        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && neededLaggards() != 0) {
-            restoreOneLaggard();
+        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && restoreNeeded()) {
             maybeChange();
+            return;
+        }
+        plan = change.orLastResort(plan, effects::pickQuarantined);
+        if (plan.verdict() == EnsembleChange.Verdict.CHANGE
+                && effects.isMetadataSuspended()
+                && ensemble.keepsAckQuorum(change.failed())) {
+            // The change would stop acknowledgements until its write times out (R46c).
+            if (retries.schedule()) {
+                trace.note("the new fragment is postponed: the metadata store is unreachable");
+            }
             return;
         }
         String replacements = plan.replacements().explained();

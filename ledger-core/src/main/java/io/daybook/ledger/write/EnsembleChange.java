@@ -120,6 +120,15 @@ public final class EnsembleChange {
         return new Plan(verdict, ensemble.members(), all);
     }
 
+    /** Returns {@code plan}, unless it has too few bookies and {@code lastResort} finds enough (R46j). */
+    public Plan orLastResort(Plan plan, Picker lastResort) {
+        if (plan.verdict() != Verdict.TOO_FEW) {
+            return plan;
+        }
+        Plan other = plan(lastResort);
+        return other.verdict() == Verdict.CHANGE ? other : plan;
+    }
+
     private static List<Integer> subsetOf(List<Integer> slots, int chosen) {
         List<Integer> subset = new ArrayList<>();
         for (int i = 0; i < SUBSET_SLOTS_MAX; i++) {

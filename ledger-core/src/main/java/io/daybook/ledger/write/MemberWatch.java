@@ -57,6 +57,10 @@ final class MemberWatch {
      */
     private final Map<BookieId, String> incarnations = new TreeMap<>();
 
+    /** The bookies that have failed while the LAC was {@link #failuresLac}, with the registry at that time. */
+    private final Map<BookieId, Membership> failures = new TreeMap<>();
+
+    private long failuresLac = -1;
     private boolean graceRunning;
     private boolean reportScheduled;
 
@@ -109,6 +113,24 @@ final class MemberWatch {
             return false;
         }
         return seenUnregistered.remove(bookie);
+    }
+
+    /** Records that a member has failed. */
+    void onFailed(BookieId member) {
+        if (failuresLac != protocol.lastAddConfirmed()) {
+            failuresLac = protocol.lastAddConfirmed();
+            failures.clear();
+        }
+        failures.put(member, membership.get());
+    }
+
+    /**
+     * Returns false if {@code bookie} has failed since the last confirmed entry, and has not registered again. A writer
+     * that makes no progress therefore runs out of bookies to try (R46j).
+     */
+    boolean mayHaveRecovered(BookieId bookie) {
+        Membership atFailure = failuresLac == protocol.lastAddConfirmed() ? failures.get(bookie) : null;
+        return atFailure == null || membership.get().hasRegisteredSince(atFailure, bookie);
     }
 
     private void awaitMissing() {

@@ -72,7 +72,7 @@ final class MetadataUpdater {
     void retryChange(long backoffNanos) {
         loop.schedule(backoffNanos, () -> {
             event.accept(protocol::onBookiesReturned);
-            if (storeUnavailable && protocol.mode() != AppendProtocol.Mode.DEAD) {
+            if ((storeUnavailable || clientLoop.isMetadataSuspended()) && protocol.mode() != AppendProtocol.Mode.DEAD) {
                 Futures.whenDone(clientLoop.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
                     storeUnavailable = isUnavailable(failure);
                     retryChange(storeUnavailable ? backoffNanos : 0);

@@ -629,6 +629,21 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
+    public Choice pickQuarantined(List<BookieId> ensemble, List<Integer> slots) {
+        return clientLoop.replacements(metadata.replication(), ensemble, slots, members::mayHaveRecovered);
+    }
+
+    @Override
+    public boolean mayHaveRecovered(BookieId bookie) {
+        return members.mayHaveRecovered(bookie);
+    }
+
+    @Override
+    public boolean isMetadataSuspended() {
+        return clientLoop.isMetadataSuspended();
+    }
+
+    @Override
     public long outstandingBytes(BookieId bookie) {
         return clientLoop.bookies().outstandingBytes(bookie);
     }
@@ -664,6 +679,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public void bookieFailed(BookieId bookie, String why) {
         LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
         clientLoop.quarantine().add(bookie, why);
+        members.onFailed(bookie);
         missingCopies.start();
     }
 

@@ -140,6 +140,8 @@ final class ClusterTroubleTest {
         cluster.world.metadata().outage(false);
         cluster.world.runFor(Duration.ofMinutes(1));
         cluster.fill(writer, 5);
+        // The ack quorum may respond before the add to the victim fails.
+        cluster.world.runFor(Duration.ofMillis(100));
         assertThat(writer.metadata().lastFragment().bookies()).doesNotContain(victim);
         assertThat(cluster.world.await(writer.close()).lastEntry()).isEqualTo(10);
     }

@@ -248,14 +248,7 @@ final class BookieRegistryTest {
         return fresh.find(id, loop)
                 .handle((found, failure) -> (found == null || found.readOnly() == readOnly
                         ? found
-                        : RegisteredBookie.of(
-                                id,
-                                true,
-                                BookieServiceInfo.decode(
-                                        id,
-                                        world.metadata()
-                                                .node(fresh.path(id, true))
-                                                .data()))));
+                        : RegisteredBookie.of(id, true, world.metadata().node(fresh.path(id, true)))));
     }
 
     private BookieRegistry follow() {

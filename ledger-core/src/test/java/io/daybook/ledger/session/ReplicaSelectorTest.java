@@ -17,7 +17,7 @@ final class ReplicaSelectorTest {
     private static final List<BookieId> BOOKIES = List.of(new BookieId("a"), new BookieId("b"), new BookieId("c"));
 
     private final Quarantine slow = new Quarantine(new SimWorld(1).node("n").clock(), Duration.ofSeconds(5));
-    private final ReplicaSelector replicas = new ReplicaSelector(slow, 200 * MILLI);
+    private final ReplicaSelector replicas = new ReplicaSelector(slow, bookie -> false, 200 * MILLI);
 
     private ReplicaSelector.Search search(long entry, boolean several) {
         return replicas.search(

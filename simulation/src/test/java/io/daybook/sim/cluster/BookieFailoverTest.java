@@ -1,0 +1,224 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerOptions;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.Replication;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A ledger client and real bookies that hang, restart or are blamed wrongly. All durations are simulated time. */
+@Tag("soak")
+class BookieFailoverTest {
+    private static final byte[] ENTRY = {1};
+    private static final Duration HANG = Duration.ofMinutes(1);
+    /** Shorter than every grace period, hedge delay and timeout. */
+    private static final Duration PROMPTLY = Duration.ofMillis(150);
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world, 3);
+    private final SimNode node = cluster.newNode("application");
+    private final LedgerClient client = world.await(cluster.connect(node)).ledgers();
+
+    @ParameterizedTest
+    @CsvSource({"3, 0", "3, 40", "4, 0", "4, 40"})
+    void quickRollingRestartFailsNoLedger(int bookies, int appendsWhileDown) {
+        List<ClusterBookie> running = keep(bookies);
+        LedgerWriter busy = create();
+        LedgerWriter idle = create();
+        for (int round = 0; round < 2; round++) {
+            for (ClusterBookie bookie : running) {
+                stop(bookie);
+                promptly(busy.append(ENTRY));
+                append(busy, appendsWhileDown);
+                restart(bookie);
+            }
+            append(idle, 1);
+        }
+        assertThat(world.await(busy.close()).lastEntry()).isEqualTo(2L * bookies * (1 + appendsWhileDown));
+    }
+
+    @Test
+    void endsTheQuarantineOfABookieThatRegistersAgain() {
+        keep(4);
+        LedgerWriter writer = create();
+        ClusterBookie restarted = member(writer, 0);
+        stop(restarted);
+        append(writer, 2);
+        restart(restarted);
+
+        stop(member(writer, 1));
+        append(writer, 2);
+
+        assertThat(ensemble(writer)).contains(restarted.id());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void usesAQuarantinedBookieBeforeFailingALedger(int bookies) {
+        keep(bookies);
+        LedgerWriter writer = create();
+        ClusterBookie blamed = member(writer, 0);
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        blamed.node().pause(Duration.ofMillis(5500));
+        world.runFor(Duration.ofSeconds(6));
+        assertThat(interrupted).isCompleted();
+        assertThat(world.await(writer.decisions())).contains("did not respond");
+        append(writer, 1);
+
+        for (int slot = 1; slot < bookies - 1; slot++) {
+            stop(member(writer, slot));
+        }
+        append(writer, 2);
+
+        assertThat(ensemble(writer)).contains(blamed.id());
+    }
+
+    @Test
+    void failsALedgerOnceEveryRegisteredBookieHasBeenTried() {
+        LedgerWriter writer = create();
+        cluster.bookies().forEach(bookie -> bookie.node().kill());
+
+        assertThatThrownBy(() -> world.await(writer.append(ENTRY)))
+                .isInstanceOf(LedgerException.NotEnoughBookies.class);
+    }
+
+    @Test
+    void keepsAcknowledgingWhenABookieFailsDuringAMetadataOutage() {
+        LedgerWriter writer = create();
+        ClusterBookie failed = member(writer, 0);
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        failed.node().kill();
+
+        append(writer, 10);
+
+        world.metadata().outage(false);
+        assertThat(world.runUntil(() -> !ensemble(writer).contains(failed.id()), HANG))
+                .isTrue();
+    }
+
+    @Test
+    void waitsOnlyOnceForAHungBookie() {
+        keep(3);
+        List<LedgerWriter> writers = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            writers.add(create());
+        }
+        LedgerClient successor =
+                world.await(cluster.connect(cluster.newNode("successor"))).ledgers();
+        cluster.bookies().get(0).node().pause(HANG);
+
+        CompletableFuture<LedgerReader> first =
+                successor.openAndRecover(writers.remove(0).ledger(), OpenOptions.DEFAULT);
+        world.runFor(Duration.ofSeconds(1));
+        assertThat(first).isNotDone();
+        promptly(first);
+
+        // This outlasts the timeout of the first connections.
+        for (LedgerWriter writer : writers) {
+            LedgerReader open = promptly(successor.open(writer.ledger(), OpenOptions.DEFAULT));
+            promptly(open.readLastAddConfirmed());
+            assertThat(promptly(open.peekLastAddConfirmed())).isZero();
+            assertThat(promptly(open.probe(1, false)).open()).isFalse();
+            LedgerReader recovered = promptly(successor.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
+            assertThat(promptly(recovered.readBytes(0, 0))).containsExactly(ENTRY);
+            world.runFor(Duration.ofMillis(200));
+        }
+    }
+
+    @Test
+    void leavesAHungBookieOutOfNewEnsembles() {
+        LedgerWriter writer = create();
+        ClusterBookie hung = member(writer, 0);
+        hung.node().pause(HANG);
+        append(writer, 6);
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(ensemble(create())).doesNotContain(hung.id());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void followsAnEmptyLedgerWithAHungBookie(int slot) {
+        LedgerWriter writer = createEmpty();
+        LedgerReader reader = world.await(client.open(writer.ledger(), OpenOptions.DEFAULT));
+        member(writer, slot).node().pause(HANG);
+        CompletableFuture<List<byte[]>> delivered = reader.pollBytes(0, 1, HANG);
+        world.runFor(Duration.ofMillis(500));
+
+        append(writer, 3);
+
+        assertThat(promptly(delivered)).containsExactly(ENTRY);
+    }
+
+    private List<ClusterBookie> keep(int count) {
+        cluster.bookies().stream().skip(count).forEach(this::stop);
+        world.runFor(PROMPTLY);
+        return cluster.bookies().subList(0, count);
+    }
+
+    private void stop(ClusterBookie bookie) {
+        // As in a graceful shutdown, the registration ends before the connections do.
+        bookie.node().metaStore().close();
+        world.runFor(Duration.ofMillis(20));
+        bookie.node().kill();
+    }
+
+    private void restart(ClusterBookie bookie) {
+        bookie.node().restart();
+        String registration = cluster.layout().root() + "/available/" + bookie.id();
+        assertThat(world.runUntil(() -> world.metadata().node(registration) != null, HANG))
+                .isTrue();
+        world.runFor(PROMPTLY);
+    }
+
+    private LedgerWriter createEmpty() {
+        return world.await(client.create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
+    }
+
+    private LedgerWriter create() {
+        LedgerWriter writer = createEmpty();
+        append(writer, 1);
+        return writer;
+    }
+
+    private void append(LedgerWriter writer, int count) {
+        for (int i = 0; i < count; i++) {
+            promptly(writer.append(ENTRY));
+            world.runFor(Duration.ofMillis(200));
+        }
+    }
+
+    private <T> T promptly(CompletableFuture<T> result) {
+        assertThat(world.runUntil(result::isDone, PROMPTLY))
+                .as("completes promptly")
+                .isTrue();
+        return world.await(result);
+    }
+
+    private ClusterBookie member(LedgerWriter writer, int slot) {
+        return cluster.bookie(ensemble(writer).get(slot));
+    }
+
+    private static List<BookieId> ensemble(LedgerWriter writer) {
+        return writer.metadata().lastFragment().bookies();
+    }
+}
