@@ -9,15 +9,20 @@ import io.daybook.stream.StreamException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Commits the position of a {@link LogReader} or {@link CursorReader} to its cursor. If a background commit fails, the
- * failure is kept and thrown by the application's next call.
+ * failure is kept and thrown by the application's next call. An auto-commit that fails in an outage is repeated
+ * instead, so that reads continue; only closing the reader reports it.
  *
  * <p>Thread safety: the application, the auto-commit timer, I/O threads and {@link Daybook#close} all use this object.
  * Commits are submitted under its lock, so that the cursor receives them in increasing order.
  */
 final class Committer {
+    private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
+
     private final StreamCursor cursor;
     private final ConsumerOptions options;
 
@@ -37,7 +42,7 @@ final class Committer {
     private volatile @Nullable Failure unreportedFailure;
     private volatile @Nullable Throwable lastReported;
 
-    private record Failure(long offset, RuntimeException cause) {}
+    private record Failure(long offset, RuntimeException cause, boolean repeated) {}
 
     Committer(StreamCursor cursor, ConsumerOptions options) {
         this.cursor = cursor;
@@ -64,7 +69,10 @@ final class Committer {
         if (lost != null) {
             throw markReported(lost);
         }
-        throwUnreported();
+        Failure failure = unreportedFailure;
+        if (failure != null && !failure.repeated()) {
+            throwUnreported();
+        }
     }
 
     /** Notes that the application has processed the records before {@code offset}. */
@@ -74,7 +82,7 @@ final class Committer {
         }
         synchronized (this) {
             processedOffset = Math.max(processedOffset, offset);
-            if (processedOffset > submittedOffset && autoCommitTimer == null) {
+            if (needsAutoCommit() && autoCommitTimer == null) {
                 CompletableFuture<Boolean> timer = new CompletableFuture<>();
                 autoCommitTimer = timer;
                 timer.thenRun(this::flush);
@@ -105,9 +113,15 @@ final class Committer {
             autoCommitTimer.cancel(false);
             autoCommitTimer = null;
         }
-        if (processedOffset > submittedOffset) {
-            commitInBackground(processedOffset);
+        if (needsAutoCommit()) {
+            commitInBackground(processedOffset, true);
         }
+    }
+
+    private synchronized boolean needsAutoCommit() {
+        Failure failure = unreportedFailure;
+        return processedOffset > submittedOffset
+                || (processedOffset == submittedOffset && failure != null && failure.repeated());
     }
 
     /** Commits and waits for the result. Failures of earlier background commits are then no longer reported. */
@@ -122,6 +136,10 @@ final class Committer {
     }
 
     CompletableFuture<Void> commitInBackground(long offset) {
+        return commitInBackground(offset, false);
+    }
+
+    private CompletableFuture<Void> commitInBackground(long offset, boolean automatic) {
         CompletableFuture<Void> commit = submit(offset);
         // Return a separate future, so that this object still sees the outcome if the caller cancels.
         CompletableFuture<Void> result = commit.newIncompleteFuture();
@@ -134,12 +152,27 @@ final class Committer {
                 result.complete(null);
             } else {
                 Throwable cause = Futures.cause(failure);
-                unreportedFailure = new Failure(
-                        offset, cause instanceof RuntimeException known ? known : new IllegalStateException(cause));
+                onFailure(new Failure(
+                        offset,
+                        cause instanceof RuntimeException known ? known : new IllegalStateException(cause),
+                        automatic && cause instanceof StreamException.Unavailable));
                 result.completeExceptionally(cause);
             }
         });
         return result;
+    }
+
+    private void onFailure(Failure failure) {
+        Failure earlier = unreportedFailure;
+        if (failure.repeated() && earlier == null) {
+            LOG.warn(
+                    "reading continues, and the auto-commit will be repeated: {}",
+                    failure.cause().getMessage());
+        }
+        // A failure that the next read must report is not replaced by one that it must not.
+        if (!failure.repeated() || earlier == null || earlier.repeated()) {
+            unreportedFailure = failure;
+        }
     }
 
     private synchronized CompletableFuture<Void> submit(long offset) {

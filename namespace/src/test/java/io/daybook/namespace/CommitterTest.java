@@ -1,5 +1,6 @@
 package io.daybook.namespace;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,6 +44,30 @@ class CommitterTest {
 
         assertThatThrownBy(() -> committer.commit(2)).isSameAs(OUTAGE);
         assertThatCode(committer::close).doesNotThrowAnyException();
+    }
+
+    @Test
+    void repeatsFailedAutoCommitWithoutFailingReads() {
+        Committer automatic = failAutoCommit();
+        assertThatCode(automatic::check).doesNotThrowAnyException();
+
+        cursor.failure = null;
+        automatic.flush();
+        assertThat(cursor.offset()).isOne();
+        assertThatCode(automatic::close).doesNotThrowAnyException();
+    }
+
+    @Test
+    void reportsFailedAutoCommitOnClose() {
+        assertThatThrownBy(failAutoCommit()::close).isSameAs(OUTAGE);
+    }
+
+    private Committer failAutoCommit() {
+        Committer automatic = new Committer(cursor, ConsumerOptions.DEFAULT.withAutoCommit(true));
+        cursor.failure = OUTAGE;
+        automatic.markProcessed(1);
+        automatic.flush();
+        return automatic;
     }
 
     private static final class FailingCursor implements StreamCursor {

@@ -1,6 +1,7 @@
 package io.daybook.stream;
 
 import io.daybook.base.Internal;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -66,6 +67,17 @@ public interface StreamCursor extends AutoCloseable {
     @Internal
     default long leaseEpoch() {
         return 0;
+    }
+
+    /**
+     * Releases the cursor once the metadata store is reachable and {@code grace} has passed. Until then a consumer can
+     * {@linkplain LogStream#resumeCursor resume} the cursor without competing with those that wait for it.
+     *
+     * @hidden
+     */
+    @Internal
+    default void releaseAfter(Duration grace) {
+        close();
     }
 
     /** Starts to {@linkplain #release release} the cursor, without waiting for the result. */

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 final class ConfirmedTail {
     // A query can lag behind what a writer or reader in another process has seen, so it is repeated for this long.
     private static final Duration GRACE = Duration.ofSeconds(2);
-    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(5), Duration.ofMillis(500));
+    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(5), Duration.ofMillis(200));
 
     private final StreamReaders readers;
     private final StreamId stream;

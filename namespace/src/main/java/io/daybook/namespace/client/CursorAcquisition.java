@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Acquires one cursor, and creates it first if it does not exist. While another consumer holds the cursor, the cursor's
  * node is polled. The holder counts as dead once the node has not changed for a whole lease, measured on the local
- * clock.
+ * clock. Time in which the node could not be read does not count, because the holder may have been unable to write it.
  *
  * <p>Thread safety: confined to the loop.
  */
@@ -35,6 +35,12 @@ final class CursorAcquisition {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
+
+    /** A longer time between two reads is an outage or a pause, and counts as one poll interval. */
+    private static final Duration READ_GAP_MAX = Duration.ofSeconds(2);
+
+    /** How much later than this process the holder may reconnect after an outage. */
+    private static final Duration RECONNECT_GRACE = Duration.ofSeconds(5);
 
     private final CursorNodes nodes;
     private final StreamId stream;
@@ -52,6 +58,8 @@ final class CursorAcquisition {
 
     private CursorNodes.@Nullable Version seenVersion;
     private long seenNanos;
+    private long seenConnection;
+    private long leaseLeftNanos;
     private boolean waitLogged;
 
     /**
@@ -75,6 +83,7 @@ final class CursorAcquisition {
             Loop loop) {
         this.tail = tail;
         this.nodes = nodes;
+        this.seenConnection = nodes.connectionId();
         this.stream = stream;
         this.name = name;
         this.options = options;
@@ -155,9 +164,18 @@ final class CursorAcquisition {
         long now = loop.clock().nanos();
         if (!found.version().equals(seenVersion)) {
             seenVersion = found.version();
-            seenNanos = now;
+            leaseLeftNanos = Duration.ofMillis(found.value().getLeaseMs()).toNanos();
+        } else {
+            long gap = now - seenNanos;
+            leaseLeftNanos -= gap > READ_GAP_MAX.toNanos() ? POLL_INTERVAL.toNanos() : gap;
         }
-        return now - seenNanos >= Duration.ofMillis(found.value().getLeaseMs()).toNanos();
+        long connection = nodes.connectionId();
+        if (connection != seenConnection) {
+            leaseLeftNanos = Math.max(leaseLeftNanos, RECONNECT_GRACE.toNanos());
+        }
+        seenConnection = connection;
+        seenNanos = now;
+        return leaseLeftNanos <= 0;
     }
 
     /** Creates the cursor without a holder, so it does not matter which process wins a race to create it. */

@@ -165,6 +165,21 @@ final class HeldCursor implements StreamCursor {
     }
 
     @Override
+    public void releaseAfter(Duration grace) {
+        submit(renewed -> {
+            if (closed.isDone()) {
+                renewed.complete(null);
+            } else {
+                // A successful write shows that the store is reachable.
+                renewed.onComplete(
+                        done -> loop.schedule(grace.toNanos(), this::close),
+                        failure -> loop.schedule(RETRY_BACKOFF.toNanos(), () -> releaseAfter(grace)));
+                enqueue(renewed);
+            }
+        });
+    }
+
+    @Override
     public CompletableFuture<Void> closed() {
         return closed.isDone() ? Futures.own(closed) : loop.adopt(closed);
     }

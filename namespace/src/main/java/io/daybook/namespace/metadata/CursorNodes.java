@@ -43,6 +43,11 @@ public final class CursorNodes {
         return store.generation();
     }
 
+    /** Returns the {@link MetaStore#connectionId}. */
+    public long connectionId() {
+        return store.connectionId();
+    }
+
     /** Reads a cursor; completes with null if it does not exist. */
     public Promise<@Nullable Stored> read(StreamId stream, StreamName name, Loop loop) {
         // The parent is read first. If that read is stale, a write fails and the caller reads again.

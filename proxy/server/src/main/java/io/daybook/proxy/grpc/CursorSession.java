@@ -11,9 +11,9 @@ import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * writes. Runs on the event loop of the call.
  */
 final class CursorSession implements StreamObserver<CursorRequest> {
-    private static final long RESUME_GRACE_SECONDS = 5;
+    private static final Duration RESUME_GRACE = Duration.ofSeconds(5);
 
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ResponseQueue<CursorResponse> responses;
@@ -35,8 +35,8 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     private @Nullable StreamCursor cursor;
     private boolean refused;
 
-    /** Whether a commit beyond the tail has ended the call. The cursor is then kept for a while, so that its holder can resume. */
-    private volatile boolean beyondTail;
+    /** Whether a commit beyond the tail, or during an outage, has ended the call. The cursor is then kept for a while, so that its holder can resume. */
+    private volatile boolean resumable;
 
     CursorSession(StreamObserver<CursorResponse> client) {
         this.responses =
@@ -81,8 +81,8 @@ final class CursorSession implements StreamObserver<CursorRequest> {
                 .setLeaseEpoch(held.leaseEpoch())
                 .build();
         call.onEnd(() -> {
-            if (beyondTail) {
-                call.loop().schedule(held::close, RESUME_GRACE_SECONDS, TimeUnit.SECONDS);
+            if (resumable) {
+                held.releaseAfter(RESUME_GRACE);
             } else {
                 held.close();
             }
@@ -118,8 +118,10 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         boolean rewind = request.getBack();
         return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
                 .whenComplete((stored, failure) -> {
-                    if (failure != null && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail) {
-                        beyondTail = true;
+                    Throwable cause = failure == null ? null : Futures.cause(failure);
+                    if (cause instanceof StreamException.OffsetBeyondTail
+                            || cause instanceof StreamException.Unavailable) {
+                        resumable = true;
                     }
                 })
                 .thenApply(
