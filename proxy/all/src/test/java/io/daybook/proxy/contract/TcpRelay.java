@@ -6,16 +6,24 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
-/** Forwards connections to a proxy. To a client, {@link #cut} and {@link #restore} look like a crash and a restart. */
+/** Forwards connections to a proxy. To a client, {@link #cut} and {@link #restore} look like a crash and a restart. {@link #freeze} looks like a hang. */
 final class TcpRelay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final int targetPort;
     private final List<Socket> sockets = new ArrayList<>();
     private final AtomicInteger refused = new AtomicInteger();
+    private final AtomicInteger closedByClient = new AtomicInteger();
     private boolean down;
+    private volatile CompletableFuture<Void> requestsFlow = CompletableFuture.completedFuture(null);
+    private volatile CompletableFuture<Void> responsesFlow = CompletableFuture.completedFuture(null);
 
     TcpRelay(String targetUrl) throws IOException {
         targetPort = URI.create(targetUrl).getPort();
@@ -33,6 +41,26 @@ final class TcpRelay implements AutoCloseable {
     /** Returns how many connections were closed because the relay was cut. */
     int refused() {
         return refused.get();
+    }
+
+    /** Returns how many connections the client has closed, even while the relay was frozen. */
+    int closedByClient() {
+        return closedByClient.get();
+    }
+
+    /** Holds back all data until {@link #thaw}. Connections are still accepted. */
+    void freeze() {
+        requestsFlow = new CompletableFuture<>();
+        freezeResponses();
+    }
+
+    void freezeResponses() {
+        responsesFlow = new CompletableFuture<>();
+    }
+
+    void thaw() {
+        requestsFlow.complete(null);
+        responsesFlow.complete(null);
     }
 
     synchronized void cut() throws IOException {
@@ -55,21 +83,37 @@ final class TcpRelay implements AutoCloseable {
         }
         Socket proxy = new Socket(InetAddress.getLoopbackAddress(), targetPort);
         sockets.addAll(List.of(client, proxy));
-        copy(client, proxy);
-        copy(proxy, client);
+        copy(client, proxy, () -> requestsFlow, closedByClient::incrementAndGet);
+        copy(proxy, client, () -> responsesFlow, () -> {});
     }
 
-    private static void copy(Socket from, Socket to) {
+    private static void copy(Socket from, Socket to, Supplier<CompletableFuture<Void>> flow, Runnable onEnd) {
+        // Reading continues while the relay is frozen. An empty chunk marks the end.
+        BlockingQueue<byte[]> chunks = new LinkedBlockingQueue<>();
+        run(() -> {
+            try {
+                byte[] buffer = new byte[8_192];
+                for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
+                    chunks.add(Arrays.copyOf(buffer, count));
+                }
+            } finally {
+                onEnd.run();
+                chunks.add(new byte[0]);
+            }
+        });
         run(() -> {
             try (to) {
                 to.setTcpNoDelay(true);
-                from.getInputStream().transferTo(to.getOutputStream());
+                for (byte[] chunk = chunks.take(); chunk.length > 0; chunk = chunks.take()) {
+                    flow.get().join();
+                    to.getOutputStream().write(chunk);
+                }
             }
         });
     }
 
     private interface SocketTask {
-        void run() throws IOException;
+        void run() throws IOException, InterruptedException;
     }
 
     private static void run(SocketTask task) {
@@ -77,6 +121,8 @@ final class TcpRelay implements AutoCloseable {
                 () -> {
                     try {
                         task.run();
+                    } catch (InterruptedException interrupted) {
+                        Thread.currentThread().interrupt();
                     } catch (IOException closed) {
                         // A task is stopped by closing its socket, so this exception is expected.
                     }
@@ -90,5 +136,6 @@ final class TcpRelay implements AutoCloseable {
     public void close() throws IOException {
         listener.close();
         cut();
+        thaw();
     }
 }

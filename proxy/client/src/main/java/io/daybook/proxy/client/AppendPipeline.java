@@ -182,6 +182,9 @@ final class AppendPipeline {
         stopLinger();
         stalls.onSessionEnd();
         Session last = session;
+        if (last != null) {
+            last.proxy.silence().remove(last);
+        }
         session = null;
         return last;
     }
@@ -354,7 +357,11 @@ final class AppendPipeline {
     }
 
     private boolean isTooOldToResend() {
-        return inDoubt > 0 && pool.loop().clock().nanos() - inFlight.element().createdNanos() > RESEND_WINDOW_NANOS;
+        return inDoubt > 0 && isPastResendWindow(inFlight.element());
+    }
+
+    private boolean isPastResendWindow(Batch batch) {
+        return pool.loop().clock().nanos() - batch.createdNanos() > RESEND_WINDOW_NANOS;
     }
 
     /**
@@ -522,7 +529,7 @@ final class AppendPipeline {
         }
     }
 
-    private final class Session implements StreamObserver<AppendResponse> {
+    private final class Session implements StreamObserver<AppendResponse>, SilenceDetector.Call {
         private final ProxyConnection proxy;
         private final String avoidedUrl = router.avoidedUrl();
         private final StreamObserver<AppendRequest> requests;
@@ -531,6 +538,27 @@ final class AppendPipeline {
         Session(ProxyConnection proxy) {
             this.proxy = proxy;
             this.requests = proxy.data().appendSession(this);
+            proxy.silence().add(this);
+        }
+
+        @Override
+        public boolean isWaiting() {
+            return !inFlight.isEmpty();
+        }
+
+        /** Resends the requests through another proxy. Nothing has failed, so the retry timeout does not start. */
+        @Override
+        public void onSilence() {
+            if (isWaiting() && isPastResendWindow(inFlight.element())) {
+                return;
+            }
+            detach();
+            requests.onError(Status.CANCELLED.asRuntimeException());
+            if (!isIdle()) {
+                inDoubt = inFlight.size();
+                router.avoid(proxy);
+                connect(router.next());
+            }
         }
 
         /**
@@ -559,6 +587,7 @@ final class AppendPipeline {
 
         @Override
         public void onError(Throwable thrown) {
+            proxy.silence().remove(this);
             if (session == this) {
                 session = null;
                 stalls.onSessionEnd();

@@ -11,6 +11,7 @@ import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Objects;
@@ -41,7 +42,8 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
             Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
 
     private final HostPort address;
-    private final String method;
+    private final MethodDescriptor<Q, R> method;
+    private final Runnable onReply;
     private final BearerToken token;
     private final CallOptions options;
     private final Function<CallOptions, ClientCall<Q, R>> factory;
@@ -51,16 +53,20 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private @Nullable ClientCall<Q, R> call;
 
     private volatile boolean sent;
+    private volatile boolean trailersArrived;
+    private boolean replied;
 
     ProxyCall(
             HostPort address,
-            String method,
+            MethodDescriptor<Q, R> method,
+            Runnable onReply,
             BearerToken token,
             Executor loop,
             CallOptions options,
             Function<CallOptions, ClientCall<Q, R>> factory) {
         this.address = address;
         this.method = method;
+        this.onReply = onReply;
         this.token = token;
         this.loop = loop;
         this.options = options;
@@ -71,7 +77,7 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     public void start(Listener<R> listener, Metadata headers) {
         try {
             token.addTo(headers);
-            call = factory.apply(options.withStreamTracerFactory(new SendDetector()));
+            call = factory.apply(options.withStreamTracerFactory(new TransportTracer()));
         } catch (StreamException unsent) {
             loop.execute(() -> fail(listener, unsent));
             return;
@@ -79,7 +85,22 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
         call.start(
                 new SimpleForwardingClientCallListener<>(listener) {
                     @Override
+                    public void onMessage(R message) {
+                        // A slow reader takes its messages from a buffer, possibly long after they have arrived.
+                        if (method.getType() != MethodDescriptor.MethodType.SERVER_STREAMING) {
+                            recordReply();
+                        }
+                        listener.onMessage(message);
+                    }
+
+                    @Override
                     public void onClose(Status status, Metadata trailers) {
+                        if (trailersArrived
+                                || HTTP_RESPONSE
+                                        .matcher(String.valueOf(status.getDescription()))
+                                        .lookingAt()) {
+                            recordReply();
+                        }
                         if (status.isOk() || trailers.keys().contains(FAILURE_TRAILER)) {
                             listener.onClose(withAddress(status), trailers);
                         } else {
@@ -88,6 +109,16 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
                     }
                 },
                 headers);
+    }
+
+    /** Returns whether the server has responded, even if only with an error. */
+    boolean hasReply() {
+        return replied;
+    }
+
+    private void recordReply() {
+        replied = true;
+        onReply.run();
     }
 
     /** Adds the proxy's address to the message of a failure that may be specific to this proxy. */
@@ -103,9 +134,12 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
         // The first call of a client asks for the defaults, so any other call goes to a server that is known to be a
         // proxy.
         if (status.getCode() == Status.Code.UNIMPLEMENTED
-                && !method.equals(AdminGrpc.getDefaultsMethod().getFullMethodName())) {
+                && !method.getFullMethodName()
+                        .equals(AdminGrpc.getDefaultsMethod().getFullMethodName())) {
             return new StreamException.Unsupported(
-                    "the proxy at %s does not support %s; upgrade the proxy".formatted(address, method), null);
+                    "the proxy at %s does not support %s; upgrade the proxy"
+                            .formatted(address, method.getFullMethodName()),
+                    null);
         }
         Throwable root = status.getCause();
         while (root != null && root.getCause() != null) {
@@ -173,13 +207,18 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
         }
     }
 
-    private final class SendDetector extends ClientStreamTracer.Factory {
+    private final class TransportTracer extends ClientStreamTracer.Factory {
         @Override
         public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
             return new ClientStreamTracer() {
                 @Override
                 public void streamCreated(Attributes transport, Metadata sentHeaders) {
                     sent = true;
+                }
+
+                @Override
+                public void inboundTrailers(Metadata trailers) {
+                    trailersArrived = true;
                 }
             };
         }

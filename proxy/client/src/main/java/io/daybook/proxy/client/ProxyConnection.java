@@ -8,7 +8,6 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
-import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -30,7 +29,8 @@ final class ProxyConnection extends Channel {
     private final String url;
     private final HostPort address;
     private final ChannelSource channels;
-    private final BearerToken token;
+    private final ProxyPool pool;
+    private final SilenceDetector<ProxyConnection> silence;
     private final ProxyClientMetrics metrics;
 
     private final int windowBytes;
@@ -38,18 +38,23 @@ final class ProxyConnection extends Channel {
     private @Nullable ManagedChannel channel;
     private boolean connected;
 
-    ProxyConnection(HostPort address, ChannelSource channels, BearerToken token, ProxyClientMetrics metrics) {
-        this(address, channels, token, metrics, ChannelSource.WINDOW_BYTES);
-    }
-
-    private ProxyConnection(
-            HostPort address, ChannelSource channels, BearerToken token, ProxyClientMetrics metrics, int windowBytes) {
+    ProxyConnection(HostPort address, ChannelSource channels, ProxyPool pool, int windowBytes) {
         this.windowBytes = windowBytes;
         this.url = channels.urlPrefix() + address;
         this.address = address;
         this.channels = channels;
-        this.token = token;
-        this.metrics = metrics;
+        this.pool = pool;
+        this.metrics = pool.metrics();
+        this.silence = new SilenceDetector<>(pool.loop(), new ProxyHealth(pool, this));
+    }
+
+    HostPort address() {
+        return address;
+    }
+
+    /** Returns the detector to which calls add themselves if they can continue at another proxy. */
+    SilenceDetector<ProxyConnection> silence() {
+        return silence;
     }
 
     /** Returns the URL by which proxies refer to this proxy, such as {@code http://10.0.0.7:3180}. */
@@ -60,7 +65,7 @@ final class ProxyConnection extends Channel {
     /** Returns a second connection to the same proxy, whose calls buffer at most {@link ChannelSource#NARROW_WINDOW_BYTES}. */
     ProxyConnection narrow() {
         if (narrow == null) {
-            narrow = new ProxyConnection(address, channels, token, metrics, ChannelSource.NARROW_WINDOW_BYTES);
+            narrow = new ProxyConnection(address, channels, pool, ChannelSource.NARROW_WINDOW_BYTES);
         }
         return narrow;
     }
@@ -88,14 +93,15 @@ final class ProxyConnection extends Channel {
         return address.toString();
     }
 
-    /** Creates a call. Calls with a single response have a deadline; sessions rely on keepalive pings. */
+    /** Creates a call. Calls with a single response have a deadline; sessions rely on health checks and keepalive pings. */
     @Override
-    public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+    public <Q, R> ProxyCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
         boolean unary = method.getType() == MethodDescriptor.MethodType.UNARY;
         return new ProxyCall<>(
                 address,
-                method.getFullMethodName(),
-                token,
+                method,
+                silence::onReply,
+                pool.token(),
                 channels.executor(),
                 unary && options.getDeadline() == null ? options.withDeadlineAfter(REQUEST_TIMEOUT) : options,
                 traced -> channel().newCall(method, traced));

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * resume if another consumer has acquired the cursor in between, even if that consumer has already released it.
  *
  * <p>A session ends when its token expires, and a waiting consumer could then acquire the cursor. To prevent this, the
- * client starts a new session as soon as the token is renewed, before the old session ends.
+ * client starts a new session as soon as the token is renewed, before the old session ends. For the same reason, the session
+ * at a silent proxy stays open until another proxy has resumed the cursor.
  *
  * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All other state is confined to
  * the loop.
@@ -49,7 +50,7 @@ final class ProxyCursor implements StreamCursor {
 
     private @Nullable Session session;
 
-    /** The session that uses the previous token. It stays open until the new session has resumed the cursor. */
+    /** The session with the previous token, or at a silent proxy. It stays open until the new session has resumed the cursor. */
     private @Nullable Session superseded;
 
     private Loop.@Nullable Timer reconnect;
@@ -68,6 +69,12 @@ final class ProxyCursor implements StreamCursor {
 
     /** Whether {@link #target} may be before the stored offset. */
     private boolean rewinds;
+
+    /** How many requests to resume the cursor got no response. A proxy can still apply each of them. */
+    private int resumesInDoubt;
+
+    /** Whether any session has sent the release. */
+    private boolean releaseInDoubt;
 
     private boolean releasing;
     private @Nullable StreamException failure;
@@ -158,6 +165,7 @@ final class ProxyCursor implements StreamCursor {
                     .build());
         } else if (releasing) {
             current.releaseSent = true;
+            releaseInDoubt = true;
             current.requests.onCompleted();
         }
     }
@@ -247,6 +255,26 @@ final class ProxyCursor implements StreamCursor {
         return true;
     }
 
+    private void leaveSilentProxy(Session silent) {
+        if (silent.holds && leaseEpoch == NO_EPOCH) {
+            return;
+        }
+        if (silent.holds) {
+            superseded = silent;
+        } else {
+            countResumeInDoubt(silent);
+            silent.cancel();
+        }
+        inFlight = 0;
+        connect();
+    }
+
+    private void countResumeInDoubt(Session abandoned) {
+        if (opened.isDone() && !abandoned.holds) {
+            resumesInDoubt++;
+        }
+    }
+
     private void cancelSuperseded() {
         if (superseded != null) {
             superseded.cancel();
@@ -260,8 +288,18 @@ final class ProxyCursor implements StreamCursor {
         if (reason instanceof StreamException.Unavailable) {
             pool.avoid(failed.proxy);
         }
+        if (reason.outcome() == Outcome.UNKNOWN) {
+            countResumeInDoubt(failed);
+        }
         if (!opened.isDone()) {
             onOpenFailed(failed, reason, renamed);
+        } else if (reason instanceof StreamException.CursorFenced && releaseInDoubt && !failed.holds) {
+            // Everything is committed, and the next consumer already has the cursor.
+            end(null);
+        } else if (reason instanceof StreamException.CursorFenced && failed.holds && resumesInDoubt > 0) {
+            // The new holder may be a late request of this client. If it is another consumer, resuming fails.
+            resumesInDoubt--;
+            connect();
         } else if (sent > 0 && reason instanceof StreamException.OffsetBeyondTail beyond && leaseEpoch != NO_EPOCH) {
             failMovesBeyond(beyond, sent);
             connect();
@@ -367,7 +405,7 @@ final class ProxyCursor implements StreamCursor {
                 "cursor '%s' was lost with its connection to a proxy (%s); take it again".formatted(name, reason));
     }
 
-    private final class Session implements StreamObserver<CursorResponse> {
+    private final class Session implements StreamObserver<CursorResponse>, SilenceDetector.Call {
         private final ProxyConnection proxy;
         private final String requestedName = stream.name();
         private final String token = pool.token().currentOrEmpty();
@@ -379,6 +417,14 @@ final class ProxyCursor implements StreamCursor {
         Session(ProxyConnection proxy) {
             this.proxy = proxy;
             this.requests = proxy.cursors().hold(this);
+            proxy.silence().add(this);
+        }
+
+        @Override
+        public void onSilence() {
+            if (session == this) {
+                leaveSilentProxy(this);
+            }
         }
 
         void cancel() {
@@ -400,6 +446,7 @@ final class ProxyCursor implements StreamCursor {
 
         @Override
         public void onError(Throwable thrown) {
+            proxy.silence().remove(this);
             if (session == this) {
                 session = null;
                 boolean renamed = stream.followRename(thrown, requestedName);
@@ -410,6 +457,7 @@ final class ProxyCursor implements StreamCursor {
         @Override
         public void onCompleted() {
             if (session == this && releaseSent) {
+                proxy.silence().remove(this);
                 session = null;
                 end(null);
             } else {

@@ -325,7 +325,8 @@ public final class ProxyNamespace extends ResolvingNamespace {
     @Override
     public CompletableFuture<Void> setDefaults(StreamConfig next) {
         Config request = Messages.of(Objects.requireNonNull(next, "the configuration must not be null"));
-        return call(() -> this.<Config>admin((admin, response) -> admin.setDefaults(request, response))
+        return call(() -> RetriedCall.<Config>overwrite(
+                        pool, (proxy, response) -> proxy.admin().setDefaults(request, response))
                 .thenAccept(applied -> requireApplied(request, applied, "the defaults were set")));
     }
 

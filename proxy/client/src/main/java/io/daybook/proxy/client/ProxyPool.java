@@ -8,6 +8,7 @@ import io.daybook.stream.StreamOwner;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +29,15 @@ final class ProxyPool {
     private final Map<HostPort, ProxyConnection> connections = new HashMap<>();
     // The index of the preferred address. All loops share it, so that only one of them has to find a proxy dead.
     private final AtomicInteger preferred;
+    // The proxies that have not replied since they were found silent. All loops share this set too.
+    private final Set<HostPort> silent;
+    private final Map<HostPort, HealthCheck> separateChecks = new HashMap<>();
 
     /** Creates a pool that connects on demand. */
     ProxyPool(
             List<HostPort> addresses,
             AtomicInteger preferred,
+            Set<HostPort> silent,
             ProxyClientConfig config,
             BearerToken token,
             ProxyClientLoop loop,
@@ -40,6 +45,7 @@ final class ProxyPool {
             ProxyClientMetrics metrics) {
         this.addresses = List.copyOf(addresses);
         this.preferred = preferred;
+        this.silent = silent;
         this.config = config;
         this.token = token;
         this.loop = loop;
@@ -68,9 +74,47 @@ final class ProxyPool {
         return addresses.size();
     }
 
-    /** Returns the preferred proxy, which stays the same until {@link #avoid} is called for it. */
+    /** Returns the preferred proxy, which stays the same until it is silent or {@link #avoid} is called for it. */
     ProxyConnection preferredProxy() {
-        return connectionTo(addresses.get(preferred.get()));
+        int current = preferred.get();
+        for (int step = 0; step < addresses.size(); step++) {
+            int index = (current + step) % addresses.size();
+            if (!silent.contains(addresses.get(index))) {
+                preferred.compareAndSet(current, index);
+                return connectionTo(addresses.get(index));
+            }
+        }
+        return connectionTo(addresses.get(current));
+    }
+
+    boolean isListed(ProxyConnection proxy) {
+        return addresses.contains(proxy.address());
+    }
+
+    boolean isSilent(ProxyConnection proxy) {
+        return silent.contains(proxy.address());
+    }
+
+    /**
+     * Keeps new calls away from {@code proxy}. Returns false if it was already marked.
+     *
+     * @param serving a listed proxy that has just replied; it replaces a preferred one that has not
+     */
+    boolean markSilent(ProxyConnection proxy, ProxyConnection serving) {
+        boolean added = silent.add(proxy.address());
+        if (separateCheck(preferredProxy()).isInFlight()) {
+            preferred.set(addresses.indexOf(serving.address()));
+        }
+        return added;
+    }
+
+    void clearSilent(ProxyConnection proxy) {
+        silent.remove(proxy.address());
+    }
+
+    /** Returns a check of {@code proxy} whose connection carries nothing else, and closes when it is idle. */
+    HealthCheck separateCheck(ProxyConnection proxy) {
+        return separateChecks.computeIfAbsent(proxy.address(), address -> new HealthCheck(newConnection(address)));
     }
 
     /** Returns the proxies in the client's URI. */
@@ -113,7 +157,11 @@ final class ProxyPool {
     }
 
     private ProxyConnection connectionTo(HostPort address) {
-        return connections.computeIfAbsent(address, key -> new ProxyConnection(key, channels, token, metrics));
+        return connections.computeIfAbsent(address, this::newConnection);
+    }
+
+    private ProxyConnection newConnection(HostPort address) {
+        return new ProxyConnection(address, channels, this, ChannelSource.WINDOW_BYTES);
     }
 
     boolean isClosed() {

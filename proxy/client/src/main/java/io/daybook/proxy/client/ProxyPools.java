@@ -18,7 +18,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -59,6 +61,7 @@ final class ProxyPools {
         this.tls = files == null ? null : TlsContexts.open(files, ProxyClientLoop.NAME);
         ThreadFactory threads = Threads.factory(ProxyClientLoop.NAME, FailureHandler.logging());
         AtomicInteger preferred = new AtomicInteger();
+        Set<HostPort> silent = ConcurrentHashMap.newKeySet();
         List<ProxyPool> created = new ArrayList<>();
         for (int index = 0; index < config.loops(); index++) {
             ProxyClientLoop loop;
@@ -78,7 +81,7 @@ final class ProxyPools {
             String tag = Integer.toString(index);
             metrics.counter("daybook.client.loop.append.bytes", loopMetrics.acknowledgedBytes::value, "loop", tag);
             metrics.counter("daybook.client.loop.cpu.milliseconds", loop.cpuTime()::millis, "loop", tag);
-            created.add(new ProxyPool(addresses, preferred, config, token, loop, channels, loopMetrics));
+            created.add(new ProxyPool(addresses, preferred, silent, config, token, loop, channels, loopMetrics));
         }
         this.pools = List.copyOf(created);
         this.loops = new Loops(pools.stream().<Loop>map(ProxyPool::loop).toList());

@@ -123,7 +123,7 @@ final class ProxyReader implements StreamReader {
             request.setMaxBytes(bytesMax / 2).setLimit((int) (bytesMax / 2 / ClientMemory.heapBytes(0, 0)));
         }
         session = new Session(proxy, wide);
-        (wide ? proxy : proxy.narrow()).data().readSession(request.build(), session);
+        session.connection.data().readSession(request.build(), session);
         account.set(heldBytes());
     }
 
@@ -231,12 +231,18 @@ final class ProxyReader implements StreamReader {
         }
     }
 
-    private void onFailure(StreamException reason, boolean renamed, ProxyConnection proxy) {
+    private void onFailure(StreamException reason, boolean renamed, Session failed) {
+        // Until a stream is recovered, another proxy can see a lower tail than the failed one has reported.
+        boolean tailLags = reason instanceof StreamException.OffsetBeyondTail
+                && opened.isDone()
+                && !failed.responded
+                && retries.isWithinFailover();
         boolean retriable = renamed
+                || tailLags
                 || RetrySchedule.isTransient(reason)
                 || (reason instanceof StreamException.Unauthenticated && opened.isDone());
         if (reason instanceof StreamException.Unavailable) {
-            pool.avoid(proxy);
+            pool.avoid(failed.proxy);
         }
         if (retriable && !retries.isExhausted(reason)) {
             reconnect = retries.retryLater(reason, () -> connect(pool.preferredProxy()));
@@ -383,8 +389,9 @@ final class ProxyReader implements StreamReader {
                 Outcome.NOT_APPLIED, "the reader of stream %s was closed; open another".formatted(stream.name()));
     }
 
-    private final class Session implements ClientResponseObserver<ReadRequest, ReadResponse> {
+    private final class Session implements ClientResponseObserver<ReadRequest, ReadResponse>, SilenceDetector.Call {
         private final ProxyConnection proxy;
+        private final ProxyConnection connection;
         private final String requestedName = stream.name();
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
         private final boolean wide;
@@ -396,11 +403,21 @@ final class ProxyReader implements StreamReader {
         Session(ProxyConnection proxy, boolean wide) {
             this.proxy = proxy;
             this.wide = wide;
+            this.connection = wide ? proxy : proxy.narrow();
+        }
+
+        @Override
+        public void onSilence() {
+            cancelSession();
+            if (!endOfStream) {
+                connect(pool.preferredProxy());
+            }
         }
 
         @Override
         public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
             call = started;
+            connection.silence().add(this);
             // The first response has only the position.
             started.disableAutoRequestWithInitial(1);
         }
@@ -414,6 +431,7 @@ final class ProxyReader implements StreamReader {
         }
 
         void cancel() {
+            connection.silence().remove(this);
             if (call != null) {
                 call.cancel("the reader was closed", null);
             }
@@ -438,6 +456,7 @@ final class ProxyReader implements StreamReader {
 
         @Override
         public void onError(Throwable thrown) {
+            connection.silence().remove(this);
             if (session != this) {
                 return;
             }
@@ -447,7 +466,7 @@ final class ProxyReader implements StreamReader {
             }
             if (!endOfStream) {
                 boolean renamed = stream.followRename(thrown, requestedName);
-                onFailure(Failures.from(thrown), renamed, proxy);
+                onFailure(Failures.from(thrown), renamed, this);
             }
         }
 

@@ -51,8 +51,9 @@ final class ProxyWatch implements AutoCloseable {
         });
     }
 
-    private final class Session implements ClientResponseObserver<WatchRequest, WatchResponse> {
+    private final class Session implements ClientResponseObserver<WatchRequest, WatchResponse>, SilenceDetector.Call {
         private final ProxyConnection proxy;
+        private boolean moved;
 
         Session(ProxyConnection proxy) {
             this.proxy = proxy;
@@ -61,6 +62,16 @@ final class ProxyWatch implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<WatchRequest> started) {
             call = started;
+            proxy.silence().add(this);
+        }
+
+        @Override
+        public void onSilence() {
+            moved = true;
+            if (call != null) {
+                call.cancel("the proxy does not respond", null);
+            }
+            connect();
         }
 
         @Override
@@ -78,7 +89,8 @@ final class ProxyWatch implements AutoCloseable {
 
         @Override
         public void onError(Throwable thrown) {
-            if (!closed) {
+            proxy.silence().remove(this);
+            if (!closed && !moved) {
                 pool.avoid(proxy);
                 retries.retryLater(Failures.from(thrown), ProxyWatch.this::connect);
             }

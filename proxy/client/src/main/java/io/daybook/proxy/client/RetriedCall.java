@@ -19,32 +19,54 @@ import org.jspecify.annotations.Nullable;
  * retry timeout. The number of attempts with an unknown outcome is limited, because the request itself may be the cause
  * of the failures.
  *
+ * <p>If a proxy is silent, the request is also sent to another one. The first attempt stays open, because its proxy may
+ * only be paused, and the first success is the result.
+ *
  * <p>Thread safety: confined to the loop of its pool.
  */
 final class RetriedCall<T> {
     private static final int REDIRECTS_MAX = 4;
 
+    private enum Kind {
+        /** A duplicate of the request does not affect its response. */
+        REPEATABLE,
+        /** A repeatable request that does not wait for unavailable proxies. */
+        PROBE,
+        /** A duplicate may be refused, so a refusal is final only when all attempts have ended. */
+        CHANGE,
+        /** A late duplicate could undo a later request, so the request waits for a silent proxy. */
+        OVERWRITE
+    }
+
     private final ProxyPool pool;
     private final BiConsumer<ProxyConnection, StreamObserver<T>> request;
     private final Predicate<Throwable> followsRename;
-    private final boolean waitsForProxies;
+    private final Kind kind;
     private final RetrySchedule retries;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
     private int unavailableCount;
     private int unknownOutcomes;
+    private boolean gaveUp;
     private int redirects;
+
+    /** The number of attempts that are still open at silent proxies. */
+    private int silentAttempts;
+
+    /** The failure to report unless one of those attempts succeeds. */
+    private @Nullable StreamException deferredFailure;
+
     private @Nullable StreamException unknownOutcomeFailure;
 
     private RetriedCall(
             ProxyPool pool,
             BiConsumer<ProxyConnection, StreamObserver<T>> request,
             Predicate<Throwable> followsRename,
-            boolean waitsForProxies) {
+            Kind kind) {
         this.pool = pool;
         this.request = request;
         this.followsRename = followsRename;
-        this.waitsForProxies = waitsForProxies;
+        this.kind = kind;
         this.retries = new RetrySchedule(pool, () -> "complete a request");
     }
 
@@ -62,12 +84,25 @@ final class RetriedCall<T> {
             ProxyPool pool,
             BiConsumer<ProxyConnection, StreamObserver<T>> request,
             Predicate<Throwable> followsRename) {
-        return new RetriedCall<>(pool, request, followsRename, true).start();
+        return new RetriedCall<>(pool, request, followsRename, Kind.REPEATABLE).start();
+    }
+
+    /** Sends a request that may be refused if another attempt has been applied. */
+    static <T> CompletableFuture<T> change(
+            ProxyPool pool,
+            BiConsumer<ProxyConnection, StreamObserver<T>> request,
+            Predicate<Throwable> followsRename) {
+        return new RetriedCall<>(pool, request, followsRename, Kind.CHANGE).start();
+    }
+
+    /** Sends a request that replaces a value unconditionally. It is resent only after a failure. */
+    static <T> CompletableFuture<T> overwrite(ProxyPool pool, BiConsumer<ProxyConnection, StreamObserver<T>> request) {
+        return new RetriedCall<>(pool, request, thrown -> false, Kind.OVERWRITE).start();
     }
 
     /** Sends a request that fails as soon as every proxy has been found unavailable once. */
     static <T> CompletableFuture<T> probe(ProxyPool pool, BiConsumer<ProxyConnection, StreamObserver<T>> request) {
-        return new RetriedCall<>(pool, request, thrown -> false, false).start();
+        return new RetriedCall<>(pool, request, thrown -> false, Kind.PROBE).start();
     }
 
     private CompletableFuture<T> start() {
@@ -76,13 +111,15 @@ final class RetriedCall<T> {
     }
 
     private void attempt(ProxyConnection proxy) {
-        UnaryCall.start(request, proxy).whenComplete((response, thrown) -> {
-            if (thrown == null) {
-                result.complete(response);
-            } else {
-                onFailure(proxy, thrown);
-            }
-        });
+        if (result.isDone()) {
+            return;
+        }
+        Attempt attempt = new Attempt(proxy);
+        CompletableFuture<T> response = UnaryCall.start(request, proxy);
+        if (kind != Kind.OVERWRITE) {
+            proxy.silence().add(attempt);
+        }
+        response.whenComplete(attempt::onEnd);
     }
 
     private void onFailure(ProxyConnection proxy, Throwable thrown) {
@@ -101,13 +138,17 @@ final class RetriedCall<T> {
             retryLater(failure);
         } else if (failure instanceof StreamException.Owned) {
             ProxyConnection owner = Objects.requireNonNullElseGet(pool.owner(failure, ""), pool::preferredProxy);
-            if (owner != proxy && redirects++ < REDIRECTS_MAX) {
+            if (pool.isSilent(owner) && !retries.hasTimedOut()) {
+                retryLater(failure);
+            } else if (owner != proxy && redirects++ < REDIRECTS_MAX) {
                 attempt(owner);
             } else {
                 giveUp(failure);
             }
         } else if (followsRename.test(thrown) && redirects++ < REDIRECTS_MAX) {
             attempt(proxy);
+        } else if (kind == Kind.CHANGE) {
+            failAfterSilentAttempts(failure);
         } else {
             result.completeExceptionally(failure);
         }
@@ -121,7 +162,7 @@ final class RetriedCall<T> {
         }
         if (++unavailableCount < pool.size()) {
             attempt(pool.preferredProxy());
-        } else if (waitsForProxies && unknownOutcomes <= pool.size()) {
+        } else if (kind != Kind.PROBE && unknownOutcomes <= pool.size()) {
             retryLater(failure);
         } else {
             giveUp(failure);
@@ -141,6 +182,48 @@ final class RetriedCall<T> {
      * {@code failure}.
      */
     private void giveUp(StreamException failure) {
-        result.completeExceptionally(unknownOutcomeFailure == null ? failure : unknownOutcomeFailure);
+        gaveUp = true;
+        failAfterSilentAttempts(failure);
+    }
+
+    private void failAfterSilentAttempts(StreamException failure) {
+        deferredFailure = failure;
+        if (silentAttempts == 0) {
+            result.completeExceptionally(gaveUp && unknownOutcomeFailure != null ? unknownOutcomeFailure : failure);
+        }
+    }
+
+    private final class Attempt implements SilenceDetector.Call {
+        private final ProxyConnection proxy;
+        private boolean silent;
+
+        Attempt(ProxyConnection proxy) {
+            this.proxy = proxy;
+        }
+
+        @Override
+        public void onSilence() {
+            silent = true;
+            silentAttempts++;
+            attempt(pool.preferredProxy());
+        }
+
+        void onEnd(T response, @Nullable Throwable thrown) {
+            proxy.silence().remove(this);
+            if (thrown == null) {
+                result.complete(response);
+            } else if (silent) {
+                silentAttempts--;
+                StreamException failure = Failures.from(thrown);
+                if (failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN) {
+                    unknownOutcomeFailure = failure;
+                }
+                if (deferredFailure != null) {
+                    failAfterSilentAttempts(deferredFailure);
+                }
+            } else {
+                onFailure(proxy, thrown);
+            }
+        }
     }
 }

@@ -45,7 +45,7 @@ final class RetriedChange<T> {
 
     /** Sends a request that is idempotent because it carries the id of its stream. */
     CompletableFuture<T> send(BiConsumer<ProxyConnection, StreamObserver<T>> call) {
-        return RetriedCall.send(
+        return RetriedCall.change(
                 pool,
                 (proxy, response) -> UnaryCall.start(call, proxy).whenComplete((value, failure) -> {
                     if (failure == null) {

@@ -20,6 +20,11 @@ final class RetrySchedule {
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(10), Duration.ofSeconds(1));
     private static final Duration WARN_AFTER = Duration.ofSeconds(5);
 
+    /** A failover ends within this time, so the backoff stays short until then. */
+    private static final Duration FAILOVER_TIME = Duration.ofSeconds(5);
+
+    private static final Backoff FAILOVER_BACKOFF = Backoff.exponential(Duration.ofMillis(10), Duration.ofMillis(200));
+
     /** How long a request with a rejected token is retried, because the token file may be renewed a moment late. */
     private static final Duration TOKEN_GRACE = Duration.ofSeconds(3);
 
@@ -52,6 +57,11 @@ final class RetrySchedule {
         return hasLasted(rejected ? TOKEN_GRACE : timeout);
     }
 
+    /** Returns whether the series is so short that a failover may still be in progress. */
+    boolean isWithinFailover() {
+        return !hasLasted(FAILOVER_TIME);
+    }
+
     /** Returns whether the series has lasted for the retry timeout. */
     boolean hasTimedOut() {
         return hasLasted(pool.config().retryTimeout());
@@ -77,7 +87,12 @@ final class RetrySchedule {
                     Durations.format(pool.config().retryTimeout()),
                     failure.getMessage());
         }
-        return pool.loop().schedule(BACKOFF.delay(failures, failure).toNanos(), retry);
+        return pool.loop().schedule(backoff(failure).toNanos(), retry);
+    }
+
+    /** Returns the delay after {@code failure}, which is the latest of the series. */
+    Duration backoff(StreamException failure) {
+        return (isWithinFailover() ? FAILOVER_BACKOFF : BACKOFF).delay(failures, failure);
     }
 
     /** Starts a new series, usually after a success. */

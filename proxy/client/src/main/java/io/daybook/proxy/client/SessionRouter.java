@@ -49,19 +49,28 @@ final class SessionRouter {
         skipUntilNanos = pool.loop().clock().nanos() + Math.min(SKIP_MAX.toNanos(), retryTimeLeft.toNanos() / 2);
     }
 
-    /** Returns the proxy to try after {@code failure}. Suspicion has no effect on redirects. */
+    /** Returns the proxy to try after {@code failure}. A redirect is followed to a suspect, but not to a silent proxy. */
     ProxyConnection next(StreamException failure) {
         ProxyConnection owner = pool.owner(failure, avoidedUrl);
         if (owner != null) {
-            return owner;
+            if (!pool.isSilent(owner)) {
+                return owner;
+            }
+            avoidedUrl = owner.url();
         }
+        return next();
+    }
+
+    /** Returns the proxy to try if there is no redirect. */
+    ProxyConnection next() {
         ProxyConnection preferred = pool.preferredProxy();
         if (!isSuspect(preferred)) {
             return preferred;
         }
         // The pool's preference stays, because a suspect may be healthy, and other calls share that preference.
-        List<ProxyConnection> others =
-                pool.proxies().stream().filter(proxy -> !isSuspect(proxy)).toList();
+        List<ProxyConnection> others = pool.proxies().stream()
+                .filter(proxy -> !isSuspect(proxy) && !pool.isSilent(proxy))
+                .toList();
         return others.isEmpty() ? preferred : others.get(Math.floorMod(skips++, others.size()));
     }
 

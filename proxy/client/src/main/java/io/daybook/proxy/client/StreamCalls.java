@@ -386,14 +386,17 @@ final class StreamCalls {
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {
-        return this.<Stream>send((proxy, response) -> proxy.admin()
-                        .forceClose(
-                                ForceCloseRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setSegment(sequence)
-                                        .build(),
-                                response))
+        return RetriedCall.<Stream>change(
+                        pool,
+                        (proxy, response) -> proxy.admin()
+                                .forceClose(
+                                        ForceCloseRequest.newBuilder()
+                                                .setStream(name)
+                                                .setId(id.value())
+                                                .setSegment(sequence)
+                                                .build(),
+                                        response),
+                        this::followRename)
                 .thenApply(Messages::info);
     }
 

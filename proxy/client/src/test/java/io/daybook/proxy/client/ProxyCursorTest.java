@@ -17,19 +17,23 @@ import io.daybook.stream.StreamId;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests cursors against a proxy that reports no lease epoch, as proxies of earlier releases do. */
+/** Tests cursors against a scripted proxy. By default it reports no lease epoch, as proxies of earlier releases do. */
 class ProxyCursorTest {
     private static final StreamException STOPPING =
             new StreamException.Unavailable(Outcome.NOT_APPLIED, "stopping", null);
 
     private final List<CursorRequest> requests = new CopyOnWriteArrayList<>();
     private final AtomicBoolean failNextRequest = new AtomicBoolean();
+    private final Map<Integer, StreamException> failuresByRequest = new ConcurrentHashMap<>();
+    private volatile long leaseEpoch;
 
     private final ScriptedProxy proxy = new ScriptedProxy(new CursorsGrpc.CursorsImplBase() {
         @Override
@@ -38,11 +42,15 @@ class ProxyCursorTest {
                 @Override
                 public void onNext(CursorRequest request) {
                     requests.add(request);
-                    if (failNextRequest.getAndSet(false)) {
+                    StreamException failure = failuresByRequest.get(requests.size());
+                    if (failure != null) {
+                        client.onError(Failures.of(failure));
+                    } else if (failNextRequest.getAndSet(false)) {
                         client.onError(Failures.of(STOPPING));
                     } else {
                         client.onNext(CursorResponse.newBuilder()
                                 .setOffset(request.getOffset())
+                                .setLeaseEpoch(leaseEpoch)
                                 .build());
                     }
                 }
@@ -90,6 +98,28 @@ class ProxyCursorTest {
         });
 
         assertThat(requests).extracting(CursorRequest::getOffset).containsExactly(1L, 100L);
+    }
+
+    @Test
+    void resumesCursorThatItsOwnLateRequestHasTaken() {
+        Awaiting.real(commitFencedAfterResumeInDoubt());
+
+        assertThat(requests).extracting(CursorRequest::getResumeEpoch).containsExactly(0L, 0L, 9L, 9L, 0L, 9L, 0L);
+    }
+
+    @Test
+    void losesCursorToAnotherConsumerDespiteResumeInDoubt() {
+        failuresByRequest.put(6, new StreamException.CursorFenced("another epoch"));
+
+        assertThatThrownBy(() -> Awaiting.real(commitFencedAfterResumeInDoubt()))
+                .hasMessage("another epoch");
+    }
+
+    private CompletableFuture<Void> commitFencedAfterResumeInDoubt() {
+        leaseEpoch = 9;
+        StreamException lost = new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null);
+        failuresByRequest.putAll(Map.of(2, lost, 3, lost, 5, new StreamException.CursorFenced("taken")));
+        return open(CursorOptions.DEFAULT).commit(1);
     }
 
     @Test

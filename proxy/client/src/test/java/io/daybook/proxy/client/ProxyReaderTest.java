@@ -83,6 +83,14 @@ class ProxyReaderTest {
     }
 
     @Test
+    void retriesReadWhileNextProxySeesLowerTail() {
+        scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null));
+        scriptRejection(new StreamException.OffsetBeyondTail(0, "not recovered yet"));
+
+        assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
+    }
+
+    @Test
     void retriesOpenWhileProxyIsOverloaded() {
         scriptRejection(new StreamException.Throttled("busy"));
         scriptRejection(new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null));

@@ -1,0 +1,81 @@
+package io.daybook.proxy.client;
+
+import io.daybook.base.time.Deadline;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the health checks of one connection's {@link SilenceDetector}, and keeps a silent proxy out of use until it
+ * replies.
+ *
+ * <p>Thread safety: confined to the loop of its pool.
+ */
+final class ProxyHealth implements SilenceDetector.Target<ProxyConnection> {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyHealth.class);
+    private static final Duration RECHECK_BACKOFF = Duration.ofMillis(500);
+
+    /** How long a silent proxy is checked if the URI does not list it. It may have been removed permanently. */
+    private static final Duration UNLISTED_RECHECK_MAX = Duration.ofMinutes(10);
+
+    private final ProxyPool pool;
+    private final ProxyConnection connection;
+    private final HealthCheck check;
+
+    ProxyHealth(ProxyPool pool, ProxyConnection connection) {
+        this.pool = pool;
+        this.connection = connection;
+        this.check = new HealthCheck(connection);
+    }
+
+    @Override
+    public void check() {
+        check.send();
+    }
+
+    @Override
+    public void checkAll(Consumer<ProxyConnection> onServing) {
+        List<ProxyConnection> others = pool.proxies().stream()
+                .filter(proxy -> !proxy.address().equals(connection.address()))
+                .toList();
+        if (others.isEmpty()) {
+            return;
+        }
+        pool.separateCheck(connection).send().thenAccept(result -> {
+            if (result != HealthCheck.Result.NO_REPLY) {
+                connection.silence().onReply();
+            }
+        });
+        for (ProxyConnection other : others) {
+            pool.separateCheck(other).send().thenAccept(result -> {
+                if (result == HealthCheck.Result.SERVING) {
+                    onServing.accept(other);
+                }
+            });
+        }
+    }
+
+    @Override
+    public void leaveFor(ProxyConnection alternative) {
+        if (pool.markSilent(connection, alternative)) {
+            LOG.warn("the proxy at {} does not respond; using other proxies until it does", connection.address());
+            awaitReply(Deadline.after(pool.loop().clock(), UNLISTED_RECHECK_MAX));
+        }
+    }
+
+    private void awaitReply(Deadline unlistedDeadline) {
+        pool.separateCheck(connection).send().thenAccept(result -> {
+            if (result != HealthCheck.Result.NO_REPLY) {
+                LOG.info("the proxy at {} responds again", connection.address());
+                pool.clearSilent(connection);
+            } else if (!pool.isListed(connection)
+                    && unlistedDeadline.expired(pool.loop().clock())) {
+                pool.clearSilent(connection);
+            } else if (!pool.isClosed()) {
+                pool.loop().schedule(RECHECK_BACKOFF.toNanos(), () -> awaitReply(unlistedDeadline));
+            }
+        });
+    }
+}
