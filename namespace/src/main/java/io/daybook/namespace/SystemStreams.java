@@ -6,8 +6,9 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The streams in which Daybook keeps its own state. Their names start with a dot, so they are not valid
@@ -42,11 +43,37 @@ public interface SystemStreams {
     CompletableFuture<List<LogStream>> list();
 
     /**
-     * Reads the owner of a stream. An owner that has crashed is returned until another process takes over.
+     * The latest claim to a stream.
+     *
+     * @param epoch the ownership epoch, which each new writer increases
+     * @param owner the owner, which may have crashed; or null if the stream is released
+     * @hidden
+     */
+    record Claim(long epoch, @Nullable StreamOwner owner) {}
+
+    /**
+     * Reads the latest claim to a stream.
      *
      * @param id the id of the stream
      */
-    CompletableFuture<Optional<StreamOwner>> owner(StreamId id);
+    CompletableFuture<Claim> claim(StreamId id);
+
+    /**
+     * Checks whether an owner is registered. This process counts only while it has an open writer for the stream.
+     *
+     * @param owner the owner
+     * @param id the id of the stream
+     */
+    CompletableFuture<Boolean> isLive(StreamOwner owner, StreamId id);
+
+    /**
+     * Watches the connection to the metadata store, without which the other watches report nothing.
+     *
+     * @param connected called on the main loop with false after a loss of the connection or the session, and with true
+     *     when connected; must not block
+     * @return an action that ends the watch
+     */
+    Runnable watchConnection(Consumer<Boolean> connected);
 
     /**
      * Watches for new system streams.
@@ -66,7 +93,7 @@ public interface SystemStreams {
     Runnable watchMetadata(StreamId id, Runnable changed);
 
     /**
-     * Watches the registration of an owner, which ends with the owner's session.
+     * Watches the registration of an owner, which ends with the owner's session or its eviction.
      *
      * @param owner the owner
      * @param changed called soon after a change, and sometimes spuriously; must not block

@@ -21,6 +21,10 @@ import org.junit.platform.commons.support.ReflectionSupport;
  */
 record DedicatedCheck(String bug, String type, String method, List<?> arguments) {
     static final List<DedicatedCheck> ALL = List.of(
+            new DedicatedCheck(
+                    "COORDINATOR_OMITS_BARRIER",
+                    "sim.stream.GroupLogsTest",
+                    "doesNotConfirmAnIsolatedOwnerThatWasReplaced"),
             new DedicatedCheck("BULK_FILE_RECYCLED", "bookie.server.BulkDataTest", "neverRecyclesAdoptedFile"),
             new DedicatedCheck("SHARES_AN_EPOCH", "sim.stream.OwnerSuccessionTest", "rejectsSecondClaimOfAnEpoch"),
             new DedicatedCheck(

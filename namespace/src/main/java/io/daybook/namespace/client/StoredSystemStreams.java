@@ -1,14 +1,16 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.seam.MetaException;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** The system streams of a {@link StoredNamespace}. Thread-safe; the calls run on the main loop. */
 record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle lifecycle) implements SystemStreams {
@@ -30,9 +32,27 @@ record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle li
     }
 
     @Override
-    public CompletableFuture<Optional<StreamOwner>> owner(StreamId id) {
+    public CompletableFuture<Claim> claim(StreamId id) {
         return lifecycle.call(
-                () -> components.directory().metadata(id).thenApply(found -> Optional.ofNullable(found.owner())));
+                () -> components.directory().metadata(id).thenApply(found -> new Claim(found.epoch(), found.owner())));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isLive(StreamOwner owner, StreamId id) {
+        return lifecycle.call(() -> components
+                .instances()
+                .isLive(owner, id, components.loop())
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            StreamException.Outcome.NOT_APPLIED,
+                            "cannot read the registration of %s: %s".formatted(owner, failure.getMessage()),
+                            failure);
+                }));
+    }
+
+    @Override
+    public Runnable watchConnection(Consumer<Boolean> connected) {
+        return components.system().watchConnection(connected)::close;
     }
 
     @Override

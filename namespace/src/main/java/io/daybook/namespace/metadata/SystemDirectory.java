@@ -18,6 +18,7 @@ import io.daybook.stream.metadata.proto.NameRecord;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +79,18 @@ public final class SystemDirectory {
     /** Calls {@code changed} soon after the metadata of a stream changes. Spurious calls are possible. */
     public MetaStore.Watch watchMetadata(StreamId id, Runnable changed) {
         return store.watch(layout.stream(id), changed, loop);
+    }
+
+    /** Reports whether the store is connected. A new session counts as an interruption. */
+    public MetaStore.Watch watchConnection(Consumer<Boolean> connected) {
+        return store.watchSession(
+                state -> {
+                    connected.accept(state == MetaStore.Session.CONNECTED);
+                    if (state == MetaStore.Session.RENEWED) {
+                        connected.accept(true);
+                    }
+                },
+                loop);
     }
 
     private Promise<Void> readInto(SortedMap<String, StreamId> ids, String name) {

@@ -6,7 +6,9 @@ import io.daybook.proxy.kafka.grouplog.GroupRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ final class GroupHistory {
 
     private final String prefix;
     private final List<Commit> commits = new ArrayList<>(List.of(new Commit(null, 0, List.of(), List.of())));
+    private final TreeMap<Long, Commit> acknowledgedByTime = new TreeMap<>();
     private Commit lastAcknowledged = commits.get(0);
 
     GroupHistory(int index) {
@@ -54,7 +57,7 @@ final class GroupHistory {
         return commit;
     }
 
-    void acknowledged(Commit commit) {
+    void acknowledged(Commit commit, long nanos) {
         boolean later = commit.depth() > lastAcknowledged.depth();
         StreamHistory.require(
                 later ? commit.includes(lastAcknowledged) : lastAcknowledged.includes(commit),
@@ -64,7 +67,13 @@ final class GroupHistory {
                 describe(lastAcknowledged.changes()));
         if (later) {
             lastAcknowledged = commit;
+            acknowledgedByTime.put(nanos, commit);
         }
+    }
+
+    Commit lastAcknowledgedAt(long nanos) {
+        Map.Entry<Long, Commit> found = acknowledgedByTime.floorEntry(nanos);
+        return found == null ? commits.get(0) : found.getValue();
     }
 
     Commit lastAcknowledged() {

@@ -19,6 +19,7 @@ import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.stream.GroupHistory.Commit;
 import io.daybook.stream.StreamException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of the group scenario. The owners of two group streams append commits and write frequent snapshots, while
- * proxies are killed, paused, drained and stopped, and ledger writers fail. {@link GroupHistory} checks each state that
+ * proxies are killed, paused, evicted, drained and stopped, and ledger writers fail. {@link GroupHistory} checks each state that
  * a new owner loads, and each state that a process without ownership reads.
  */
 final class GroupRun {
@@ -36,6 +37,9 @@ final class GroupRun {
     private static final int KEYS = 8;
     private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
     private static final List<String> PROXIES = List.of("http://p0", "http://p1", "http://p2");
+
+    /** How old the state may be that an owner reports: one second, and a margin for the drift of its clock. */
+    private static final Duration STALENESS_MAX = Duration.ofMillis(1_100);
 
     private final SimWorld sim;
     private final StreamWorld world;
@@ -118,7 +122,7 @@ final class GroupRun {
         if (proxy == null) {
             return;
         }
-        switch (random.below(9)) {
+        switch (random.below(11)) {
             case 0, 1, 2 -> restart(name);
             case 3 -> {
                 sim.node(name).pause(Duration.ofNanos(random.magnitude(1_000_000, 20_000_000_000L)));
@@ -128,6 +132,14 @@ final class GroupRun {
             case 5 -> proxy.drainBriefly();
             case 6 -> proxy.stopGracefully();
             case 7 -> proxy.terms.values().forEach(term -> term.log.abandon());
+            case 8 -> GroupEvictions.evict(world, name);
+            case 9 -> {
+                sim.network().cutBoth(name, SimWorld.METADATA);
+                GroupEvictions.evict(world, name);
+                sim.later(
+                        random.magnitude(1_000_000_000, 20_000_000_000L),
+                        () -> sim.network().healBoth(name, SimWorld.METADATA));
+            }
             default -> {
                 // No fault in this step.
             }
@@ -138,6 +150,7 @@ final class GroupRun {
     private void commitEverywhere() {
         for (Proxy proxy : proxies.values()) {
             proxy.loop.execute(() -> List.copyOf(proxy.terms.values()).forEach(term -> {
+                term.respondFromMemory();
                 for (int i = random.below(4); i >= 0; i--) {
                     term.commit();
                 }
@@ -210,6 +223,7 @@ final class GroupRun {
                     new SharedTails(namespace, loops, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
             SnapshotPolicy policy = new SnapshotPolicy(random.below(1_000), 1 + random.below(100));
             this.logs = new GroupLogs(new ProxyComponents(namespace, owned, tails, loops), name, policy, this);
+            namespace.registry().publishKafkaAddress(URI.create(name).getHost() + ":9092");
             logs.start();
         }
 
@@ -269,6 +283,22 @@ final class GroupRun {
                             (state, failure) -> guard(failure, () -> last = history.check(state, required))));
         }
 
+        void respondFromMemory() {
+            Commit reported = last;
+            if (reported == null) {
+                return;
+            }
+            Commit required = history.lastAcknowledgedAt(sim.now() - STALENESS_MAX.toNanos());
+            log.confirmOwnership()
+                    .whenComplete(sim.checked((confirmed, failure) -> guard(
+                            failure,
+                            () -> StreamHistory.require(
+                                    reported.includes(required),
+                                    "G4",
+                                    "a replaced owner of stream %d reported old state",
+                                    log.index()))));
+        }
+
         void commit() {
             if (last == null) {
                 return;
@@ -280,7 +310,8 @@ final class GroupRun {
             Commit commit = history.commit(last, changes);
             last = commit;
             log.append(commit.changes())
-                    .whenComplete(sim.checked((stored, failure) -> guard(failure, () -> history.acknowledged(commit))));
+                    .whenComplete(sim.checked(
+                            (stored, failure) -> guard(failure, () -> history.acknowledged(commit, sim.now()))));
         }
     }
 }

@@ -15,6 +15,7 @@ import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.ProxyRanking;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.LogRecord;
@@ -27,12 +28,14 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -43,6 +46,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GroupLogsTest {
     private static final int INDEX = 7;
     private static final String NAME = ".kafka/groups/7";
+
+    private static final List<String> RANKED = ProxyRanking.sorted(NAME, List.of("http://a", "http://b", "http://c"));
 
     private final StreamWorld world = new StreamWorld(1);
     private final SimWorld sim = world.sim;
@@ -149,6 +154,123 @@ class GroupLogsTest {
 
         assertThat(sim.runUntil(() -> first.current == null, Duration.ofSeconds(7)))
                 .isTrue();
+    }
+
+    @Test
+    void spreadsStreamsByRankAndMovesOnlyThoseOfAnEvictedProxy() {
+        List<Proxy> proxies = brokers();
+        assertThat(coordinators(proxies.get(1))).isEqualTo(firstChoices(RANKED));
+        sim.runFor(Duration.ofSeconds(1));
+
+        sim.node(RANKED.get(0)).kill();
+        GroupEvictions.evict(world, RANKED.get(0));
+        sim.runFor(Duration.ofMillis(200));
+
+        assertThat(proxies.get(1).shards + proxies.get(2).shards).isEqualTo(GroupLogs.COUNT);
+        assertThat(coordinators(proxies.get(1))).isEqualTo(firstChoices(RANKED.subList(1, 3)));
+    }
+
+    @Test
+    void takesOverIfThePreferredSuccessorHangs() {
+        List<Proxy> proxies = brokers();
+        world.await(proxies.get(2).logs.coordinator(INDEX));
+        sim.node(RANKED.get(1)).pause(Duration.ofSeconds(5));
+
+        proxies.get(0).namespace.registry().publishDraining(true);
+        world.await(proxies.get(0).owned.transfers().drain());
+
+        assertThat(proxies.get(2).awaitState(Duration.ofMillis(500))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void servesAndMovesNothingDuringAnOutageOfTheMetadataStore(boolean sessionsExpire) {
+        List<Proxy> proxies = brokers();
+        Proxy owner = proxies.get(0);
+        world.await(owner.logs.coordinator(INDEX));
+        owner.awaitState(Duration.ofSeconds(1));
+        GroupLog log = owner.log();
+        sim.runFor(Duration.ofSeconds(1));
+
+        sim.metadata().outage(!sessionsExpire);
+        RANKED.forEach(name -> sim.network().cutBoth(name, SimWorld.METADATA));
+        for (int second = 0; second < 45; second += 3) {
+            List<CompletableFuture<String>> named =
+                    proxies.stream().map(proxy -> proxy.logs.coordinator(INDEX)).toList();
+            CompletableFuture<Void> commit = log.append(List.of(record("x=" + second)));
+            sim.runFor(Duration.ofMillis(100));
+            assertThat(named).allSatisfy(each -> assertThat(each).isCompletedWithValue(owner.name));
+            assertThat(commit).isCompleted();
+            sim.runFor(Duration.ofMillis(2_900));
+        }
+        sim.metadata().outage(false);
+        sim.network().healBoth(RANKED.get(1), SimWorld.METADATA);
+        sim.runFor(Duration.ofSeconds(2));
+        sim.network().healAll();
+        sim.runFor(Duration.ofMinutes(1));
+
+        assertThat(owner.current).isSameAs(log);
+    }
+
+    @Test
+    void doesNotConfirmAnIsolatedOwnerThatWasReplaced() {
+        Proxy first = owner("http://a");
+        Proxy second = new Proxy("http://b");
+        sim.network().cutBoth(first.name, SimWorld.METADATA);
+        GroupEvictions.evict(world, first.name);
+        second.awaitState(Duration.ofSeconds(1));
+        sim.runFor(Duration.ofSeconds(1));
+
+        CompletableFuture<Void> confirmed = first.log().confirmOwnership();
+        sim.runFor(Duration.ofSeconds(3));
+
+        assertThat(confirmed).isCompletedExceptionally();
+        assertThat(failureOf(first.logs.coordinator(INDEX))).isInstanceOf(StreamException.Unavailable.class);
+    }
+
+    @Test
+    void countsAConfirmationFromTheStartOfItsWrite() {
+        GroupLog log = owner("http://a").log();
+        assertThat(log.confirmOwnership()).isCompleted();
+
+        world.ledgers.holdAcks(true);
+        CompletableFuture<Void> slow = log.append(List.of(record("x=1")));
+        sim.runFor(Duration.ofSeconds(1));
+        assertThat(failureOf(log.confirmOwnership())).isInstanceOf(StreamException.Unavailable.class);
+        world.ledgers.holdAcks(false);
+        world.await(slow);
+        sim.runFor(Duration.ofMillis(100));
+
+        CompletableFuture<Void> confirmed = log.confirmOwnership();
+        assertThat(confirmed).isNotDone();
+        world.await(confirmed);
+    }
+
+    @Test
+    void truncatesTheBarriersOfGroupsThatDoNotCommit() {
+        policy = new SnapshotPolicy(10_000, 1_000);
+        Proxy proxy = owner("http://a");
+        proxy.commit("x=1");
+
+        for (int i = 0; i < 5; i++) {
+            sim.runFor(Duration.ofSeconds(3));
+            world.await(proxy.log().confirmOwnership());
+        }
+
+        assertThat(world.await(stream().describe()).head()).isPositive();
+        assertThat(proxy.reload()).containsExactly("x=1");
+    }
+
+    @Test
+    void reportsTheLossToAnotherProcessAtTheSameAddress() {
+        Proxy first = owner("http://a");
+
+        world.await(world.await(world.process(first.name).systemStreams().list())
+                .get(0)
+                .openWriter(WriterOptions.takingOver()));
+        sim.runFor(Duration.ofMillis(200));
+
+        assertThat(first.current).isNull();
     }
 
     /** The successor truncates the records that the paused owner has not read yet. */
@@ -280,6 +402,29 @@ class GroupLogsTest {
         world.await(writer.close());
     }
 
+    /** Starts proxies with a Kafka address, in the order of {@link #RANKED}. */
+    private List<Proxy> brokers() {
+        List<Proxy> proxies = RANKED.stream().map(Proxy::new).toList();
+        proxies.forEach(proxy -> world.await(proxy.namespace
+                .registry()
+                .publishKafkaAddress(URI.create(proxy.name).getHost() + ":9092")));
+        sim.runFor(Duration.ofSeconds(1));
+        return proxies;
+    }
+
+    private List<String> coordinators(Proxy asked) {
+        return IntStream.range(0, GroupLogs.COUNT)
+                .mapToObj(index -> world.await(asked.logs.coordinator(index)))
+                .toList();
+    }
+
+    private static List<String> firstChoices(List<String> proxies) {
+        return IntStream.range(0, GroupLogs.COUNT)
+                .mapToObj(index ->
+                        ProxyRanking.sorted(".kafka/groups/" + index, proxies).get(0))
+                .toList();
+    }
+
     private Proxy owner(String name) {
         Proxy proxy = new Proxy(name);
         assertThat(world.await(proxy.logs.coordinator(INDEX))).isEqualTo(name);
@@ -327,13 +472,15 @@ class GroupLogsTest {
 
     private final class Proxy implements GroupLogs.Listener {
         private final String name;
+        private final Namespace namespace;
         private final OwnedStreams owned;
         private final GroupLogs logs;
         private @Nullable GroupLog current;
+        private int shards;
 
         Proxy(String name) {
             this.name = name;
-            Namespace namespace = world.process(name);
+            this.namespace = world.process(name);
             Loops loops = world.loops(name);
             SimProxyLinks links = new SimProxyLinks(sim, sim.random("links"), name, other -> null, () -> true);
             this.owned = new OwnedStreams(namespace, new Limits(Duration.ofSeconds(2), 0, 0, 0), name, links, loops);
@@ -348,11 +495,13 @@ class GroupLogsTest {
         @Override
         public void onAcquired(GroupLog log) {
             current = log;
+            shards++;
         }
 
         @Override
         public void onLost(GroupLog log) {
             current = null;
+            shards--;
         }
 
         GroupLog log() {

@@ -20,6 +20,9 @@ public interface Brokers {
     /** Returns all brokers, including this proxy. */
     List<Node> all();
 
+    /** Returns the proxy with a URL, or nothing if it is not registered or has no Kafka port. */
+    Optional<Node> at(String url);
+
     /**
      * Returns the broker to which clients should send their writes to a stream: its owner, or else the proxy that
      * should become the owner. Returns nothing if the owner is a proxy without a Kafka port.

@@ -15,7 +15,6 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this proxy the coordinator of the groups whose logs it owns. No thread is started until a request or a log
- * needs the coordinator.
+ * Makes this proxy the coordinator of the groups whose logs it owns. The coordinator starts with the Kafka port, and
+ * reads the topics as soon as the namespace has a group, so that a takeover waits for neither.
  *
  * <p>Thread safety: thread-safe. Elections and resignations run on the executor.
  */
@@ -40,7 +39,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     private final Timer loadTime;
     private final OffsetCursors cursors;
     private final CoordinatorThread executor = new CoordinatorThread("db-kafka-groups");
-    private final AtomicBoolean starting = new AtomicBoolean();
+
     private final CompletableFuture<RunningCoordinator> started = new CompletableFuture<>();
 
     /** The shards by index, from their election until the coordinator has resigned. */
@@ -68,17 +67,32 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
         }
     }
 
-    /** Returns the coordinator, which the first call starts. */
+    /** Starts the coordinator in the background. */
+    void start() {
+        started.completeAsync(
+                () -> {
+                    cursors.start();
+                    return new RunningCoordinator(nodeId, catalog, this::shard, executor, loadTime);
+                },
+                executor);
+    }
+
+    /** Returns a future that completes when the coordinator has started. */
     CompletableFuture<RunningCoordinator> coordinator() {
-        if (!starting.getAndSet(true)) {
-            started.completeAsync(this::start, executor);
-        }
         return started;
     }
 
-    private RunningCoordinator start() {
-        cursors.start();
-        return new RunningCoordinator(nodeId, catalog, this::shard, executor, loadTime);
+    /** Returns the shard with an index, from its election until the coordinator has resigned. */
+    Optional<GroupShard> elected(int index) {
+        return Optional.ofNullable(shards.get(index));
+    }
+
+    @Override
+    public CompletableFuture<Void> prepare() {
+        return started.thenCompose(coordinator -> {
+            coordinator.topics().start();
+            return coordinator.topics().complete();
+        });
     }
 
     private Optional<RunningCoordinator> running() {
@@ -148,7 +162,6 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
                             LOG.error("cannot change the coordinator of Kafka groups: log={}", log.index(), failure);
                             return null;
                         }));
-        coordinator();
     }
 
     /** Stops the coordinator, and blocks until its threads have ended. Requests in flight fail with NOT_COORDINATOR. */

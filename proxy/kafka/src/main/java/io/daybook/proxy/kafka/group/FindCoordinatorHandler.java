@@ -85,11 +85,10 @@ final class FindCoordinatorHandler implements ApiHandler {
         return owners.computeIfAbsent(GroupShard.indexOf(key), logs::coordinator)
                 .handle((owner, failure) -> {
                     if (failure == null) {
-                        // The name of the stream matters only for a stream without an owner.
-                        return brokers.leader("", owner)
+                        return brokers.at(owner)
                                 .map(node -> FindCoordinatorResponse.prepareCoordinatorResponse(Errors.NONE, key, node))
                                 .orElseGet(() -> error(
-                                        key, Errors.COORDINATOR_NOT_AVAILABLE, "the group's proxy has no Kafka port"));
+                                        key, Errors.COORDINATOR_NOT_AVAILABLE, "the group's owner is not a broker"));
                     }
                     if (Futures.cause(failure) instanceof StreamException unavailable) {
                         return error(key, Errors.COORDINATOR_NOT_AVAILABLE, unavailable.getMessage());

@@ -49,20 +49,27 @@ public final class GroupApis implements AutoCloseable {
         apis.add(ApiKeys.HEARTBEAT, 0, 4, withCoordinator(members::heartbeat));
         apis.add(ApiKeys.LEAVE_GROUP, 0, 5, withCoordinator(members::leave));
         apis.add(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, withCoordinator(members::consumerHeartbeat));
-        apis.add(ApiKeys.OFFSET_COMMIT, 2, 9, new OffsetCommitHandler(catalog, elections));
+        apis.add(
+                ApiKeys.OFFSET_COMMIT,
+                2,
+                9,
+                new ConfirmingHandler(elections, new OffsetCommitHandler(catalog, elections)));
         apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog)::delete));
         apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog, elections)::fetch));
         apis.add(ApiKeys.LIST_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::list));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));
         apis.add(ApiKeys.DELETE_GROUPS, 0, 2, withCoordinator(GroupAdminHandlers::delete));
+        elections.start();
         logs.start();
     }
 
     private ApiHandler withCoordinator(Function<CoordinatorRequest, CompletableFuture<AbstractResponse>> handler) {
-        return request -> elections
-                .coordinator()
-                .thenCompose(coordinator -> handler.apply(new CoordinatorRequest(request, coordinator)));
+        return new ConfirmingHandler(
+                elections,
+                request -> elections
+                        .coordinator()
+                        .thenCompose(coordinator -> handler.apply(new CoordinatorRequest(request, coordinator))));
     }
 
     /** Gives up this proxy's groups and stops the coordinator. Blocks until its threads have ended. */

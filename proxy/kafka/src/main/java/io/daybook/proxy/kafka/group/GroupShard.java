@@ -74,6 +74,10 @@ final class GroupShard {
         return loaded && !lost;
     }
 
+    boolean isLoaded() {
+        return loaded;
+    }
+
     boolean isLost() {
         return lost;
     }

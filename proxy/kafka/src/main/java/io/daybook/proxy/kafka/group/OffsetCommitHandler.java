@@ -106,7 +106,7 @@ final class OffsetCommitHandler implements ApiHandler {
             return CompletableFuture.completedFuture(response.build());
         }
         return request.coordinator()
-                .commitOffsets(request.context(), data.setTopics(accepted), BufferSupplier.NO_CACHING)
+                .commitOffsets(request.context(), data.duplicate().setTopics(accepted), BufferSupplier.NO_CACHING)
                 .thenApply(committed -> response.merge(committed).build());
     }
 }

@@ -42,7 +42,7 @@ final class RunningCoordinator implements AutoCloseable {
     private final CoordinatorThread topicThread = new CoordinatorThread("db-kafka-topics");
 
     /**
-     * Starts the coordinator, which has no shards yet.
+     * Starts the coordinator, which has neither shards nor topics yet.
      *
      * @param shards returns the shard of one of the coordinator's partitions
      */
@@ -80,7 +80,6 @@ final class RunningCoordinator implements AutoCloseable {
                 .build();
         this.topics = new TopicImages(catalog, service::onMetadataUpdate, topicThread);
         service.startup(() -> GroupLogs.COUNT);
-        topics.start();
     }
 
     GroupCoordinator service() {

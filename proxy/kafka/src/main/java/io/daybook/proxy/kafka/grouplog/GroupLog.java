@@ -14,9 +14,12 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * One group stream, for one period in which this proxy owns it. The log keeps the folded state in memory, and bounds
  * the size of the stream with snapshots. Appends continue while a snapshot is written.
  *
- * <p>The first failed load or append ends the log: all later calls fail, and {@link GroupLogs} reports the loss.
+ * <p>The first failed load, append or barrier ends the log: all later calls fail, and {@link GroupLogs} reports the loss.
  *
  * <p>Thread safety: the public methods may be called from any thread. The state is confined to the stream's loop, on
  * which the futures complete.
@@ -35,6 +38,15 @@ public final class GroupLog {
     public static final int APPEND_BYTES_MAX = 1 << 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
+
+    /** How long after the start of a successful write the owner may respond from memory. */
+    private static final long CONFIRMATION_NANOS = 1_000_000_000;
+
+    /** After this time, clients of an owner that cannot reach the bookies should look for its successor. */
+    private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(2);
+
+    /** What a barrier counts towards the next snapshot. It has no records, but the next owner must read its entry. */
+    private static final int BARRIER_BYTES = 4 << 10;
 
     private final int index;
     private final int epoch;
@@ -53,6 +65,12 @@ public final class GroupLog {
 
     private boolean writingSnapshot;
 
+    // The start of the latest write or barrier that has succeeded.
+    private volatile long confirmedNanos;
+
+    // Set while the barrier of a confirmation is in flight, even after its timeout, so that barriers do not pile up.
+    private @Nullable Promise<Long> confirmation;
+
     /** @param writer an ordered writer, which this log closes */
     GroupLog(int index, int epoch, LogStream stream, StreamWriter writer, SnapshotPolicy policy, Loop loop) {
         this.index = index;
@@ -62,6 +80,7 @@ public final class GroupLog {
         this.policy = policy;
         this.loop = loop;
         this.ended = loop.promise();
+        this.confirmedNanos = loop.clock().nanos() - CONFIRMATION_NANOS;
         loop.adopt(writer.closed()).onComplete(closed -> ended.complete(null), this::fail);
     }
 
@@ -85,7 +104,7 @@ public final class GroupLog {
         GroupLogFold fold = new GroupLogFold(stream.name());
         return endOnFailure(Async.on(
                 loop,
-                () -> loop.<Long>adopt(writer.barrier())
+                () -> confirming(writer::barrier)
                         .thenCompose(tail -> new GroupLogScan(stream, fold, loop)
                                 .readUntil(() -> fold.nextOffset() >= tail || ended.isDone()))
                         .thenCompose(read -> checkOwnershipAfterGap(fold))
@@ -97,7 +116,7 @@ public final class GroupLog {
         if (fold.isComplete() || ended.isDone()) {
             return loop.completed(null);
         }
-        return loop.<Long>adopt(writer.barrier()).thenRun(() -> {});
+        return confirming(writer::barrier).thenRun(() -> {});
     }
 
     private List<GroupRecord> onLoaded(GroupLogFold fold) {
@@ -144,10 +163,68 @@ public final class GroupLog {
             logBytes += change.bytes();
         }
         Promise<AppendResult> stored = write(encoded);
-        if (!writingSnapshot && policy.isDue(logBytes, current.bytes())) {
-            writeSnapshot(current);
-        }
+        snapshotIfDue();
         return stored.thenRun(() -> {});
+    }
+
+    /**
+     * Confirms that this proxy still owned the stream one second before this call, or later. That takes a barrier, unless
+     * a write has started and succeeded within that second. It does not need the metadata store.
+     *
+     * @return a future that fails if the log has ended, or with Unavailable if the bookies do not respond in time
+     */
+    public CompletableFuture<Void> confirmOwnership() {
+        long sinceNanos = loop.clock().nanos() - CONFIRMATION_NANOS;
+        return !ended.isDone() && isConfirmedAfter(sinceNanos)
+                ? CompletableFuture.completedFuture(null)
+                : Async.on(loop, () -> confirmAfter(sinceNanos));
+    }
+
+    private boolean isConfirmedAfter(long nanos) {
+        return confirmedNanos - nanos > 0;
+    }
+
+    private Promise<Void> confirmAfter(long nanos) {
+        if (ended.isDone()) {
+            throw closed();
+        }
+        if (isConfirmedAfter(nanos)) {
+            return loop.completed(null);
+        }
+        // A barrier that is already in flight may have started too early.
+        return (confirmation != null ? confirmation : startConfirmation()).thenCompose(tail -> confirmAfter(nanos));
+    }
+
+    private Promise<Long> startConfirmation() {
+        Promise<Long> result = loop.promise();
+        confirmation = result;
+        Promise<Long> barrier =
+                endOnFailure(confirming(writer::barrier)).whenComplete((tail, failure) -> confirmation = null);
+        result.follow(Async.withTimeout(
+                        loop, BARRIER_TIMEOUT, "confirming the owner of stream " + stream.name(), barrier)
+                .recover(TimeoutException.class, late -> {
+                    throw new StreamException.Unavailable(Outcome.NOT_APPLIED, String.valueOf(late.getMessage()), late);
+                }));
+        logBytes += BARRIER_BYTES;
+        snapshotIfDue();
+        return result;
+    }
+
+    /** Starts a write. Its success proves that no successor had fenced this owner at its start. */
+    private <T> Promise<T> confirming(Supplier<CompletableFuture<T>> write) {
+        long startNanos = loop.clock().nanos();
+        return loop.<T>adopt(write.get()).thenApply(result -> {
+            if (!isConfirmedAfter(startNanos)) {
+                confirmedNanos = startNanos;
+            }
+            return result;
+        });
+    }
+
+    private void snapshotIfDue() {
+        if (state != null && !writingSnapshot && policy.isDue(logBytes, state.bytes())) {
+            writeSnapshot(state);
+        }
     }
 
     private void writeSnapshot(GroupState current) {
@@ -190,12 +267,17 @@ public final class GroupLog {
     }
 
     private Promise<AppendResult> write(List<LogRecord> records) {
-        return loop.adopt(writer.append(records, AppendOptions.DEFAULT));
+        return confirming(() -> writer.append(records, AppendOptions.DEFAULT));
     }
 
     /** Ends this log and releases the stream. The stream is then acquired and loaded again, by any proxy. */
     public void abandon() {
         loop.execute(() -> ended.complete(null));
+    }
+
+    /** Returns the ownership epoch that the stream's metadata has until another writer claims the stream. */
+    long writerEpoch() {
+        return writer.epoch();
     }
 
     /** Returns a promise that completes when the log has failed or was abandoned. */

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.SystemStreams.Claim;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
@@ -22,10 +23,10 @@ import org.slf4j.LoggerFactory;
  * registration of its owner, and runs a check after each change:
  *
  * <ul>
- *   <li>A proxy that does not own the stream tries to open the writer. One proxy therefore takes over as soon as the
- *       owner releases the stream or its session expires.
- *   <li>The owner verifies that the metadata still names it. An idle writer notices a takeover only after minutes,
- *       during which two proxies would assign the partitions of one group.
+ *   <li>A proxy that does not own the stream remembers the owner, so that it can name the coordinator without the
+ *       metadata store. If the owner has released the stream or lost its registration, the proxy opens the writer when
+ *       its {@linkplain GroupLogSuccession turn} has come.
+ *   <li>The owner verifies that the metadata still has its epoch, and otherwise gives up the groups.
  * </ul>
  *
  * <p>Thread safety: confined to the main loop.
@@ -43,6 +44,7 @@ final class GroupLogOwnership {
     private final String self;
     private final SnapshotPolicy policy;
     private final GroupLogs.Listener listener;
+    private final GroupLogSuccession succession;
     private final SystemStreams system;
     private final Loop loop;
     private final Loop streamLoop;
@@ -51,7 +53,7 @@ final class GroupLogOwnership {
 
     private boolean accepting;
     private boolean failing;
-    private boolean checkSoon;
+    private Duration nextCheck = CHECK_INTERVAL;
     private int epoch;
     private String watchedInstance = "";
     private Runnable stopOwnerWatch = () -> {};
@@ -65,17 +67,28 @@ final class GroupLogOwnership {
     // Completes when this proxy may compete again. After a failure, the other proxies get the first chance.
     private Promise<Void> eligible;
 
+    // The address of the owner, if the last check found a live one at another address.
+    private @Nullable String otherOwner;
+
+    // Null unless the last check found no live owner.
+    private @Nullable Vacancy vacancy;
+
+    /** When this proxy noticed that the ownership of an epoch had ended. */
+    private record Vacancy(long epoch, long sinceNanos) {}
+
     GroupLogOwnership(
             int index,
             LogStream stream,
             ProxyComponents components,
             String self,
             SnapshotPolicy policy,
+            GroupLogSuccession succession,
             GroupLogs.Listener listener) {
         this.index = index;
         this.stream = stream;
         this.self = self;
         this.policy = policy;
+        this.succession = succession;
         this.listener = listener;
         this.system = components.namespace().systemStreams();
         this.loop = components.loop();
@@ -85,17 +98,30 @@ final class GroupLogOwnership {
         this.checks = new PeriodicTask(
                 loop,
                 "the check of the owner of stream " + stream.name(),
-                () -> failing || checkSoon ? RETRY_BACKOFF : CHECK_INTERVAL,
+                () -> failing ? RETRY_BACKOFF : nextCheck,
                 this::check);
         this.stopStreamWatch = system.watchMetadata(stream.id(), checks::trigger);
+        checks.trigger();
     }
 
     LogStream stream() {
         return stream;
     }
 
-    boolean isOwned() {
-        return log != null;
+    /** Completes with the address of the live owner, if one is known. This proxy counts only after a confirmation. */
+    Promise<Optional<String>> owner() {
+        return log == null
+                ? loop.completed(Optional.ofNullable(otherOwner))
+                : loop.<Void>adopt(log.confirmOwnership())
+                        .thenApply(confirmed -> Optional.of(self))
+                        .recover(StreamException.class, unconfirmed -> Optional.empty());
+    }
+
+    /** Reports that this proxy's turn may have come earlier. */
+    void onSuccessionChanged() {
+        if (vacancy != null) {
+            checks.trigger();
+        }
     }
 
     /** Starts to compete for the stream. */
@@ -122,8 +148,11 @@ final class GroupLogOwnership {
     }
 
     private Promise<Void> check() {
-        checkSoon = false;
-        Promise<Void> checked = log != null ? verifyOwnership(log) : eligible.thenCompose(waited -> acquire());
+        nextCheck = CHECK_INTERVAL;
+        Promise<Void> checked = loop.<Claim>adopt(system.claim(stream.id())).thenCompose(claim -> {
+            verifyOwnership(claim);
+            return log != null ? loop.<Void>completed(null) : follow(claim);
+        });
         return checked.thenRun(() -> failing = false).recover(StreamException.class, failure -> {
             if (!failing && accepting) {
                 LOG.warn(
@@ -136,32 +165,65 @@ final class GroupLogOwnership {
         });
     }
 
-    private Promise<Void> verifyOwnership(GroupLog owned) {
-        return loop.<Optional<StreamOwner>>adopt(system.owner(stream.id())).thenAccept(owner -> {
-            if (owned.equals(log) && (owner.isEmpty() || !owner.get().address().equals(self))) {
-                LOG.warn("this proxy has lost the groups of stream {} to another proxy or to a restore", stream.name());
-                release(owned, Duration.ZERO);
+    /** The address is compared too, because a restore of the metadata can give the same epoch to another proxy. */
+    private void verifyOwnership(Claim claim) {
+        StreamOwner owner = claim.owner();
+        if (log != null
+                && (claim.epoch() != log.writerEpoch()
+                        || owner == null
+                        || !owner.address().equals(self))) {
+            LOG.warn("this proxy has lost the groups of stream {} to another proxy or to a restore", stream.name());
+            release(log, Duration.ZERO);
+        }
+    }
+
+    private Promise<Void> follow(Claim claim) {
+        StreamOwner owner = claim.owner();
+        if (owner == null) {
+            return acquireInTurn(claim);
+        }
+        watchOwner(owner);
+        return loop.<Boolean>adopt(system.isLive(owner, stream.id())).thenCompose(live -> {
+            if (!live) {
+                long graceNanos = succession.remainingGraceNanos();
+                return graceNanos > 0 ? checkAfter(Duration.ofNanos(graceNanos)) : acquireInTurn(claim);
             }
+            vacancy = null;
+            otherOwner = owner.address().equals(self) ? null : owner.address();
+            // No watch reports the end of this proxy's own writer.
+            return checkAfter(otherOwner == null ? RETRY_BACKOFF : CHECK_INTERVAL);
         });
     }
 
-    private Promise<Void> acquire() {
-        if (!accepting) {
+    private Promise<Void> acquireInTurn(Claim ended) {
+        long now = loop.clock().nanos();
+        otherOwner = null;
+        if (vacancy == null || vacancy.epoch() != ended.epoch()) {
+            vacancy = new Vacancy(ended.epoch(), now);
+        }
+        if (!accepting || !eligible.isDone()) {
             return loop.completed(null);
+        }
+        long waitNanos = vacancy.sinceNanos() + succession.delayNanos(stream.name()) - now;
+        if (waitNanos > 0) {
+            return checkAfter(Duration.ofNanos(waitNanos));
         }
         return loop.<StreamWriter>adopt(stream.openWriter(WRITER_OPTIONS))
                 .thenAccept(this::onOpened)
-                .recover(StreamException.Owned.class, other -> {
-                    watchOwner(other.owner());
-                    return null;
+                .recoverWith(StreamException.Owned.class, other -> checkAfter(RETRY_BACKOFF))
+                .recover(StreamException.class, failure -> {
+                    competeAfter(RETRY_BACKOFF);
+                    throw failure;
                 });
     }
 
+    private Promise<Void> checkAfter(Duration delay) {
+        nextCheck = delay;
+        return loop.completed(null);
+    }
+
     private void watchOwner(StreamOwner owner) {
-        boolean changed = !owner.instanceId().equals(watchedInstance);
-        // A new owner may have disappeared before the watch is set. No watch reports the end of this proxy's own claim.
-        checkSoon = changed || owner.address().equals(self);
-        if (changed && !checks.isClosed()) {
+        if (!owner.instanceId().equals(watchedInstance) && !checks.isClosed()) {
             stopOwnerWatch.run();
             stopOwnerWatch = system.watchOwner(owner, checks::trigger);
             watchedInstance = owner.instanceId();
@@ -175,6 +237,7 @@ final class GroupLogOwnership {
             return;
         }
         log = opened;
+        vacancy = null;
         LOG.info("this proxy now coordinates the groups of stream {}", stream.name());
         listener.onAcquired(opened);
         loop.adopt(opened.ended()).thenRun(() -> {
@@ -192,7 +255,12 @@ final class GroupLogOwnership {
 
     private void closeLog(GroupLog owned, Duration backoff) {
         released = loop.adopt(owned.close());
-        eligible = released.thenCompose(closed -> Async.delay(loop, backoff));
+        competeAfter(backoff);
         checks.trigger();
+    }
+
+    private void competeAfter(Duration backoff) {
+        eligible = released.thenCompose(closed -> Async.delay(loop, backoff));
+        eligible.thenRun(checks::trigger);
     }
 }

@@ -6,20 +6,24 @@ import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamTransfers;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
-import io.daybook.stream.StreamOwner;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The system streams that hold the state of all consumer groups. The proxy that owns a stream coordinates its groups.
@@ -32,16 +36,27 @@ public final class GroupLogs implements AutoCloseable {
     /** The number of streams. It can never change, because it determines the stream of each group. */
     public static final int COUNT = 16;
 
+    private static final Logger LOG = LoggerFactory.getLogger(GroupLogs.class);
+
     // A watch reports new streams. The interval only bounds the delay after a failed listing.
     private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(30);
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration OWNER_POLL_INTERVAL = Duration.ofMillis(50);
 
     /**
-     * Receives the changes of ownership, on the main loop. For each stream the two calls alternate. They must neither
-     * block nor throw.
+     * Receives the changes of ownership, on the main loop. For each stream, acquisitions and losses alternate. The
+     * methods must neither block nor throw.
      */
     public interface Listener {
+        /**
+         * Reports that the namespace has group streams. It is called at most once.
+         *
+         * @return a future that completes when the listener can serve groups. Until then, this proxy acquires no stream.
+         */
+        default CompletableFuture<Void> prepare() {
+            return CompletableFuture.completedFuture(null);
+        }
+
         /**
          * Reports that this proxy has become the owner of a stream.
          *
@@ -66,6 +81,7 @@ public final class GroupLogs implements AutoCloseable {
     private final SnapshotPolicy policy;
     private final Listener listener;
     private final PeriodicTask discovery;
+    private final GroupLogSuccession succession;
 
     // The streams that are known to exist, by index.
     private final TreeMap<Integer, GroupLogOwnership> streams = new TreeMap<>();
@@ -73,7 +89,9 @@ public final class GroupLogs implements AutoCloseable {
     // The lookups in flight, which concurrent requests share.
     private final TreeMap<Integer, Promise<String>> lookups = new TreeMap<>();
 
-    private @Nullable Runnable stopWatch;
+    private final List<Runnable> stopWatches = new ArrayList<>();
+
+    private boolean prepared;
     private boolean started;
     private boolean closed;
 
@@ -105,6 +123,7 @@ public final class GroupLogs implements AutoCloseable {
         this.self = self;
         this.policy = policy;
         this.listener = listener;
+        this.succession = new GroupLogSuccession(self, loop.clock());
         this.discovery = new PeriodicTask(loop, "the search for group streams", DISCOVERY_INTERVAL, this::discover);
     }
 
@@ -114,7 +133,9 @@ public final class GroupLogs implements AutoCloseable {
             if (!closed && !started) {
                 started = true;
                 transfers.addDrainParticipant(this::applyAcceptance);
-                stopWatch = system.watchNames(discovery::trigger);
+                stopWatches.add(system.watchNames(discovery::trigger));
+                stopWatches.add(system.watchConnection(succession::onConnectionChanged));
+                stopWatches.add(namespace.registry().subscribe(Redirects::isProxy, this::onProxiesChanged)::close);
                 discovery.start(Duration.ZERO);
                 applyAcceptance();
             }
@@ -125,8 +146,8 @@ public final class GroupLogs implements AutoCloseable {
      * Finds the coordinator of the groups in a stream, and creates the stream if it does not exist.
      *
      * @param index the number of the stream
-     * @return a future with the URL of the owning proxy, which may still be loading, or may have crashed less than a
-     *     session timeout ago. It fails with Unavailable if no proxy acquires the stream soon.
+     * @return a future with the URL of the owning proxy, which may still be loading, or may have failed and still be
+     *     registered. It fails with Unavailable if no proxy acquires the stream soon.
      * @throws IndexOutOfBoundsException unless {@code index} is from 0 to {@link #COUNT} - 1
      */
     public CompletableFuture<String> coordinator(int index) {
@@ -136,7 +157,12 @@ public final class GroupLogs implements AutoCloseable {
             if (running != null) {
                 return running.copy();
             }
-            Promise<String> lookup = openOrCreate(index)
+            Promise<String> lookup = Async.withTimeout(
+                            loop, OWNER_TIMEOUT, "opening a group stream", openOrCreate(index))
+                    .recover(TimeoutException.class, late -> {
+                        throw new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED, String.valueOf(late.getMessage()), late);
+                    })
                     .thenCompose(stream -> awaitOwner(stream, Deadline.after(loop.clock(), OWNER_TIMEOUT)));
             lookups.put(index, lookup);
             return lookup.whenComplete((owner, failure) -> lookups.remove(index));
@@ -156,14 +182,10 @@ public final class GroupLogs implements AutoCloseable {
     }
 
     private Promise<String> awaitOwner(GroupLogOwnership ownership, Deadline deadline) {
-        if (ownership.isOwned()) {
-            return loop.completed(self);
-        }
         LogStream stream = ownership.stream();
-        return loop.<Optional<StreamOwner>>adopt(system.owner(stream.id())).thenCompose(owner -> {
-            // If the metadata names this proxy, the writer is being opened or closed.
-            if (owner.isPresent() && !owner.get().address().equals(self)) {
-                return loop.completed(owner.get().address());
+        return ownership.owner().thenCompose(owner -> {
+            if (owner.isPresent()) {
+                return loop.completed(owner.get());
             }
             if (closed || deadline.expired(loop.clock())) {
                 throw new StreamException.Unavailable(
@@ -173,6 +195,11 @@ public final class GroupLogs implements AutoCloseable {
             }
             return Async.delay(loop, OWNER_POLL_INTERVAL).thenCompose(waited -> awaitOwner(ownership, deadline));
         });
+    }
+
+    private void onProxiesChanged(List<ProcessRegistry.Registration> proxies) {
+        succession.onProxiesChanged(proxies);
+        streams.values().forEach(GroupLogOwnership::onSuccessionChanged);
     }
 
     private Promise<Void> discover() {
@@ -192,19 +219,33 @@ public final class GroupLogs implements AutoCloseable {
     private GroupLogOwnership add(int index, LogStream stream) {
         GroupLogOwnership ownership = streams.get(index);
         if (ownership == null) {
-            ownership = new GroupLogOwnership(index, stream, components, self, policy, listener);
+            ownership = new GroupLogOwnership(index, stream, components, self, policy, succession, listener);
             streams.put(index, ownership);
             if (closed) {
                 ownership.close();
             } else if (isAccepting()) {
                 ownership.accept();
+            } else if (streams.size() == 1) {
+                prepareListener();
             }
         }
         return ownership;
     }
 
+    private void prepareListener() {
+        loop.<Void>adopt(listener.prepare())
+                .onComplete(
+                        ready -> {
+                            prepared = true;
+                            applyAcceptance();
+                        },
+                        failure -> LOG.atLevel(closed ? Level.DEBUG : Level.ERROR)
+                                .setCause(failure)
+                                .log("this proxy cannot coordinate Kafka groups"));
+    }
+
     private boolean isAccepting() {
-        return started && !closed && !transfers.isDraining();
+        return started && prepared && !closed && !transfers.isDraining();
     }
 
     /** Competes for all streams, or releases them. In the second case, the promise completes after the release. */
@@ -223,9 +264,7 @@ public final class GroupLogs implements AutoCloseable {
         discovery.close();
         loop.execute(() -> {
             closed = true;
-            if (stopWatch != null) {
-                stopWatch.run();
-            }
+            stopWatches.forEach(Runnable::run);
             streams.values().forEach(GroupLogOwnership::close);
         });
     }

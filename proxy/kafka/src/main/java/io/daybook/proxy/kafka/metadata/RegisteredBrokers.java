@@ -112,6 +112,11 @@ final class RegisteredBrokers implements Brokers {
     }
 
     @Override
+    public Optional<Node> at(String url) {
+        return Optional.ofNullable(proxies.get(url)).map(Proxy::node);
+    }
+
+    @Override
     public Optional<Node> leader(String stream, String owner) {
         Map<String, Proxy> current = proxies;
         Proxy owning = current.get(owner);
