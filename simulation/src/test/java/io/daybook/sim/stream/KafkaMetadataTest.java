@@ -66,9 +66,10 @@ final class KafkaMetadataTest {
         Namespace namespace = world.process(SELF);
         SimNode node = world.sim.node(SELF);
         Loops loops = node.loops("proxy", 1);
+        SimProxyLinks links = new SimProxyLinks(world.sim, world.sim.random("links"), SELF, other -> null, () -> true);
         ProxyComponents components = new ProxyComponents(
                 namespace,
-                new OwnedStreams(namespace, ProxyConfig.DEFAULT.limits(), SELF, calls, loops),
+                new OwnedStreams(namespace, ProxyConfig.DEFAULT.limits(), SELF, links, loops),
                 new SharedTails(namespace, loops, ProxyMemory.of(ProxyConfig.DEFAULT.memory(), node.clock())),
                 loops);
         return new MetadataApis(
@@ -253,6 +254,41 @@ final class KafkaMetadataTest {
         world.sim.metadata().outage(false);
         world.sim.runFor(Duration.ofSeconds(5));
         assertThat(describe("missing").errorCode()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+    }
+
+    @Test
+    void knowsTopicsAndOwnersDuringAnOutageThatNoClientHasRequested() {
+        List<String> names = IntStream.range(0, 8).mapToObj(i -> "t" + i).toList();
+        create("deleted", 1);
+        create(names.get(0), 1);
+        Namespace other = startOtherProxy();
+        world.sim.runFor(Duration.ofSeconds(2));
+        world.sim.await(application.delete("deleted"));
+        names.stream().skip(1).forEach(name -> create(name, 1));
+        world.sim.runFor(Duration.ofSeconds(2));
+        names.forEach(name -> world.sim.await(other.openWriter(name)));
+        world.sim.runFor(Duration.ofMinutes(61));
+
+        world.sim.metadata().outage(true);
+        for (int i = 0; i < 5; i++) {
+            long start = world.sim.now();
+            names.forEach(name -> assertThat(leaders(name)).containsExactly(OTHER_ID));
+            assertThat(Duration.ofNanos(world.sim.now() - start)).isLessThan(Duration.ofMillis(100));
+            assertThat(allNames()).isEqualTo(names);
+            world.sim.runFor(Duration.ofSeconds(9));
+            metadata.catalog().invalidate(names.get(0));
+        }
+    }
+
+    @Test
+    void readsUnchangedTopicsOnlyOnce() {
+        IntStream.range(0, 50).forEach(i -> create("t" + i, 1));
+        world.sim.runFor(Duration.ofSeconds(3));
+        int reads = world.metadataReads;
+
+        world.sim.runFor(Duration.ofMinutes(2));
+
+        assertThat(world.metadataReads - reads).isLessThan(50);
     }
 
     @Test

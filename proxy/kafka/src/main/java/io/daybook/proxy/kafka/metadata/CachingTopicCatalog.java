@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * Caches the topics. The absence of a topic is not cached, so a topic that was created through another proxy is found
  * immediately. If the namespace reports all changes, a topic is read again only after a change of its name,
  * configuration or partition count. Any other change rereads only its partition. Otherwise topics expire.
+ * While the metadata store is disconnected, the last known state is returned immediately.
  *
  * <p>Thread safety: thread-safe.
  */
@@ -55,7 +57,6 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     private static final long TOPICS_MAX = Runtime.getRuntime().maxMemory() / (8 << 10);
 
     private static final Duration NO_MAX_AGE = Duration.ofDays(3_650);
-    private static final Duration IDLE_EXPIRY = Duration.ofHours(1);
 
     private final Topics store;
     private final @Nullable MetadataCache events;
@@ -71,6 +72,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     /** For each read in flight, the streams that have changed since it began. It may turn out that they belong to its topic. */
     private final Map<Object, Set<StreamId>> changedDuringReads = new ConcurrentHashMap<>();
+
+    private volatile boolean connected = true;
 
     /** A partition of a cached topic. */
     private record Place(String topic, int index) {}
@@ -94,7 +97,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     }
 
     private static Caffeine<Object, Object> cacheBuilder(Loop loop) {
-        return Caches.builder(loop.clock()).maximumSize(TOPICS_MAX).expireAfterAccess(IDLE_EXPIRY);
+        return Caches.builder(loop.clock()).maximumSize(TOPICS_MAX);
     }
 
     @Override
@@ -131,7 +134,42 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             cached =
                     topics.get(name, absent -> new RefreshingValue<>(() -> read(name), () -> reportChange(name), loop));
         }
-        return cached.get(effective(maxAge), changes.get());
+        return get(cached, maxAge);
+    }
+
+    /** A caller that gets an outdated value is notified by {@link #onUnknownChanges} after the reconnection. */
+    private <T> CompletableFuture<T> get(RefreshingValue<T> cached, Duration maxAge) {
+        T last = connected ? null : cached.peek();
+        return last != null ? CompletableFuture.completedFuture(last) : cached.get(effective(maxAge), changes.get());
+    }
+
+    void onConnectionChanged(boolean next) {
+        connected = next;
+    }
+
+    boolean isConnected() {
+        return connected;
+    }
+
+    /** Returns whether a topic is cached, or can be added without displacing another. */
+    boolean hasSpaceFor(String name) {
+        return partitions.size() < TOPICS_MAX || topics.policy().getIfPresentQuietly(name) != null;
+    }
+
+    /** Returns whether a topic is cached, but has changed since it was read. */
+    boolean isInvalidated(String name) {
+        RefreshingValue<Topic> cached = topics.policy().getIfPresentQuietly(name);
+        return cached != null && !cached.isValid(changes.get());
+    }
+
+    /** Returns the name of the cached topic to which a stream belongs. */
+    Optional<String> topicOf(StreamId id) {
+        return Optional.ofNullable(partitions.get(id)).map(Place::topic);
+    }
+
+    /** Returns the topic to which a stream can belong. A further partition has that name, a slash and its index. */
+    static Optional<String> topicOf(String stream) {
+        return Optional.of(stream.split("/", 2)[0]).filter(Topics::isValidName);
     }
 
     private CompletableFuture<Topic> read(String name) {
@@ -223,7 +261,33 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     /** Returns the sorted names of all topics. */
     CompletableFuture<List<String>> names() {
-        return names.get(effective(LIST_MAX_AGE), changes.get());
+        return get(names, LIST_MAX_AGE);
+    }
+
+    boolean hasCurrentNames() {
+        return names.isValid(changes.get());
+    }
+
+    /**
+     * Corrects an outdated list of names without the cost of a listing. During an outage, a consumer with a pattern would
+     * otherwise give up the newer topics. Must be called on the loop.
+     */
+    void amendNames(Map<String, Boolean> exists) {
+        if (exists.isEmpty() || hasCurrentNames()) {
+            return;
+        }
+        names.update(outdated -> {
+            List<String> amended = new ArrayList<>(outdated);
+            exists.forEach((name, present) -> {
+                int index = Collections.binarySearch(amended, name);
+                if (present && index < 0) {
+                    amended.add(-index - 1, name);
+                } else if (!present && index >= 0) {
+                    amended.remove(index);
+                }
+            });
+            return Collections.unmodifiableList(amended);
+        });
     }
 
     @Override
@@ -279,13 +343,11 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     @Override
     public void onNameChanged(String stream) {
-        // A further partition has the name of its topic, a slash and its index.
-        String name = stream.split("/", 2)[0];
-        if (Topics.isValidName(name)) {
+        topicOf(stream).ifPresent(name -> {
             invalidate(name);
             names.invalidate();
             reportChange(name);
-        }
+        });
     }
 
     private void reportChange(String name) {
@@ -301,7 +363,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             return;
         }
         Topic known = cached.peek();
-        // Every stream is a topic of one partition, so such a topic is read again only when a client asks for it.
+        // Every stream is a topic of one partition, so such a topic waits for a client or the TopicPrefetcher.
         if (events == null
                 || (place.index() == 0 && (known == null || known.partitions().size() == 1))) {
             cached.invalidate();

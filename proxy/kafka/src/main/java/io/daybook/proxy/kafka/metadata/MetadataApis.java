@@ -28,6 +28,9 @@ public final class MetadataApis implements AutoCloseable {
     private final Loop loop;
     private final ProcessRegistry.Subscription proxiesWatch;
     private final ProcessRegistry.Subscription changes;
+    private final TopicPrefetcher prefetcher;
+    private final ProcessRegistry.Subscription prefetcherChanges;
+    private final Runnable stopConnectionWatch;
 
     /**
      * Starts to watch the proxies and topics, and adds the handlers of Metadata and DescribeCluster.
@@ -61,6 +64,10 @@ public final class MetadataApis implements AutoCloseable {
         };
         loop.run(() -> transfers.addDrainParticipant(publishDraining));
         this.changes = cache.subscribe(catalog);
+        this.stopConnectionWatch = components.namespace().systemStreams().watchConnection(catalog::onConnectionChanged);
+        this.prefetcher = new TopicPrefetcher(catalog, loop);
+        this.prefetcherChanges = cache.subscribe(prefetcher);
+        prefetcher.start();
         AutoCreation creation = autoCreate ? new AutoCreation(service, catalog) : null;
         apis.add(ApiKeys.METADATA, 0, 12, withBrokers(new MetadataHandler(catalog, brokers, creation, loop)));
         apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, withBrokers(new DescribeClusterHandler(brokers)));
@@ -86,6 +93,9 @@ public final class MetadataApis implements AutoCloseable {
 
     @Override
     public void close() {
+        prefetcher.close();
+        prefetcherChanges.close();
+        stopConnectionWatch.run();
         changes.close();
         proxiesWatch.close();
     }

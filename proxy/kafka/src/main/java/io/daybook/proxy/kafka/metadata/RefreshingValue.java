@@ -168,6 +168,11 @@ final class RefreshingValue<T> {
         return steps;
     }
 
+    /** Returns whether a value is cached and has not been invalidated. See {@link #get} for {@code changes}. */
+    synchronized boolean isValid(long changes) {
+        return stored != null && stored.generation() >= changes + invalidations;
+    }
+
     /** Changes the cached value, if there is one. */
     synchronized void update(UnaryOperator<T> change) {
         if (stored != null) {
