@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,10 +133,10 @@ final class GroupRun {
             case 5 -> proxy.drainBriefly();
             case 6 -> proxy.stopGracefully();
             case 7 -> proxy.terms.values().forEach(term -> term.log.abandon());
-            case 8 -> GroupEvictions.evict(world, name);
+            case 8 -> SimProxyLinks.evict(sim, world.layout(), proxy.owned);
             case 9 -> {
                 sim.network().cutBoth(name, SimWorld.METADATA);
-                GroupEvictions.evict(world, name);
+                SimProxyLinks.evict(sim, world.layout(), proxy.owned);
                 sim.later(
                         random.magnitude(1_000_000_000, 20_000_000_000L),
                         () -> sim.network().healBoth(name, SimWorld.METADATA));
@@ -224,6 +225,9 @@ final class GroupRun {
             SnapshotPolicy policy = new SnapshotPolicy(random.below(1_000), 1 + random.below(100));
             this.logs = new GroupLogs(new ProxyComponents(namespace, owned, tails, loops), name, policy, this);
             namespace.registry().publishKafkaAddress(URI.create(name).getHost() + ":9092");
+            namespace
+                    .registry()
+                    .allowEviction(Duration.ofSeconds(1), () -> CompletableFuture.completedFuture(null), () -> {});
             logs.start();
         }
 

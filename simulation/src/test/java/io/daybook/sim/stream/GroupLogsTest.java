@@ -163,7 +163,7 @@ class GroupLogsTest {
         sim.runFor(Duration.ofSeconds(1));
 
         sim.node(RANKED.get(0)).kill();
-        GroupEvictions.evict(world, RANKED.get(0));
+        SimProxyLinks.evict(sim, world.layout(), proxies.get(0).owned);
         sim.runFor(Duration.ofMillis(200));
 
         assertThat(proxies.get(1).shards + proxies.get(2).shards).isEqualTo(GroupLogs.COUNT);
@@ -217,7 +217,7 @@ class GroupLogsTest {
         Proxy first = owner("http://a");
         Proxy second = new Proxy("http://b");
         sim.network().cutBoth(first.name, SimWorld.METADATA);
-        GroupEvictions.evict(world, first.name);
+        SimProxyLinks.evict(sim, world.layout(), first.owned);
         second.awaitState(Duration.ofSeconds(1));
         sim.runFor(Duration.ofSeconds(1));
 

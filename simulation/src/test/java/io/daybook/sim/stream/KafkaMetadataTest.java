@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Loops;
 import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.proxy.kafka.api.ApiRegistry;
@@ -29,6 +30,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -86,6 +88,15 @@ final class KafkaMetadataTest {
         world.sim.await(other.registry().publishKafkaAddress("other:9092"));
         settle();
         return other;
+    }
+
+    private void evict(Namespace proxy) {
+        SimNode peer = world.sim.node("peer");
+        world.sim.await(peer.metaStore()
+                .delete(
+                        world.layout().instance(proxy.registry().instanceId()),
+                        MetaStore.ANY_VERSION,
+                        peer.loop("main")));
     }
 
     private void settle() {
@@ -223,6 +234,38 @@ final class KafkaMetadataTest {
 
         assertThat(leaders("orders")).containsExactly(SELF_ID);
         assertThat(metadata.brokers().all()).hasSize(1);
+    }
+
+    @Test
+    void omitsAnEvictedProxyUntilItReturns() {
+        create("orders", 1);
+        Namespace other = startOtherProxy();
+        other.registry().allowEviction(Duration.ofSeconds(1), () -> CompletableFuture.completedFuture(null), () -> {});
+        world.sim.await(other.openWriter("orders"));
+        assertThat(leaders("orders")).containsExactly(OTHER_ID);
+
+        world.sim.node(OTHER).pause(Duration.ofSeconds(3));
+        evict(other);
+        settle();
+        assertThat(leaders("orders")).containsExactly(SELF_ID);
+        assertThat(metadata.brokers().at(OTHER)).isEmpty();
+
+        world.sim.runFor(Duration.ofSeconds(4));
+        assertThat(leaders("orders")).containsExactly(OTHER_ID);
+    }
+
+    @Test
+    void doesNotTakeARestartedProxyForItsPredecessor() {
+        create("orders", 1);
+        Namespace other = startOtherProxy();
+        world.sim.await(other.openWriter("orders"));
+        world.sim.node(OTHER).kill();
+        evict(other);
+
+        // The new process has not opened its Kafka port yet.
+        world.process(OTHER);
+        settle();
+        assertThat(leaders("orders")).containsExactly(SELF_ID);
     }
 
     @Test

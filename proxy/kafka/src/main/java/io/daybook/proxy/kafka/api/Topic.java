@@ -36,8 +36,14 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
      *
      * @param stream the name and id of the partition's stream
      * @param owner the address of the stream's owner, or empty if it has none
+     * @param ownerInstance the instance id of the owner, or empty if it is unknown
      */
-    public record Partition(int index, StreamRef stream, String owner) {}
+    public record Partition(int index, StreamRef stream, String owner, String ownerInstance) {
+        /** Creates a partition whose owner is known only by its address. */
+        public Partition(int index, StreamRef stream, String owner) {
+            this(index, stream, owner, "");
+        }
+    }
 
     /** Returns a partition, or null if the topic has none with this index. */
     public @Nullable Partition partition(int index) {

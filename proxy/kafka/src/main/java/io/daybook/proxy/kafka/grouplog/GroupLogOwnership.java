@@ -185,8 +185,7 @@ final class GroupLogOwnership {
         watchOwner(owner);
         return loop.<Boolean>adopt(system.isLive(owner, stream.id())).thenCompose(live -> {
             if (!live) {
-                long graceNanos = succession.remainingGraceNanos();
-                return graceNanos > 0 ? checkAfter(Duration.ofNanos(graceNanos)) : acquireInTurn(claim);
+                return acquireInTurn(claim);
             }
             vacancy = null;
             otherOwner = owner.address().equals(self) ? null : owner.address();

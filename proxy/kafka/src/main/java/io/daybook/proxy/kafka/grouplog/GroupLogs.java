@@ -123,7 +123,7 @@ public final class GroupLogs implements AutoCloseable {
         this.self = self;
         this.policy = policy;
         this.listener = listener;
-        this.succession = new GroupLogSuccession(self, loop.clock());
+        this.succession = new GroupLogSuccession(self);
         this.discovery = new PeriodicTask(loop, "the search for group streams", DISCOVERY_INTERVAL, this::discover);
     }
 
@@ -134,7 +134,6 @@ public final class GroupLogs implements AutoCloseable {
                 started = true;
                 transfers.addDrainParticipant(this::applyAcceptance);
                 stopWatches.add(system.watchNames(discovery::trigger));
-                stopWatches.add(system.watchConnection(succession::onConnectionChanged));
                 stopWatches.add(namespace.registry().subscribe(Redirects::isProxy, this::onProxiesChanged)::close);
                 discovery.start(Duration.ZERO);
                 applyAcceptance();

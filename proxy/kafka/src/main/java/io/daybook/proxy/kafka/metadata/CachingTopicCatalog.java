@@ -206,13 +206,15 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 Topic.idOf(info.id()),
                 info.config().effective(),
                 info.partitions().stream()
-                        .map(partition -> new Topic.Partition(
-                                partition.index(),
-                                StreamRef.of(partition.stream(), partition.id()),
-                                partition.owner() == null
-                                        ? ""
-                                        : partition.owner().address()))
+                        .map(partition -> toPartition(
+                                partition.index(), StreamRef.of(partition.stream(), partition.id()), partition.owner()))
                         .toList());
+    }
+
+    private static Topic.Partition toPartition(int index, StreamRef stream, @Nullable StreamOwner owner) {
+        return owner == null
+                ? new Topic.Partition(index, stream, "")
+                : new Topic.Partition(index, stream, owner.address(), owner.instanceId());
     }
 
     /** Returns the last known state of a topic, however old, or null. */
@@ -378,11 +380,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                     if (failure != null) {
                         cached.invalidate();
                     } else {
-                        cached.update(topic -> withOwner(
-                                topic,
-                                place.index(),
-                                id,
-                                owner.map(StreamOwner::address).orElse("")));
+                        cached.update(topic -> withOwner(topic, place.index(), id, owner.orElse(null)));
                     }
                 }));
     }
@@ -397,20 +395,20 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 cached.invalidate();
             } else {
                 StreamOwner owner = first.owner();
-                cached.update(topic -> withOwner(topic, 0, id, owner == null ? "" : owner.address()));
+                cached.update(topic -> withOwner(topic, 0, id, owner));
             }
         });
     }
 
-    private static Topic withOwner(Topic topic, int index, StreamId id, String owner) {
+    private static Topic withOwner(Topic topic, int index, StreamId id, @Nullable StreamOwner owner) {
         Topic.Partition before = topic.partition(index);
         if (before == null
                 || !before.stream().id().orElseThrow().equals(id)
-                || before.owner().equals(owner)) {
+                || before.equals(toPartition(index, before.stream(), owner))) {
             return topic;
         }
         List<Topic.Partition> all = new ArrayList<>(topic.partitions());
-        all.set(index, new Topic.Partition(index, before.stream(), owner));
+        all.set(index, toPartition(index, before.stream(), owner));
         return new Topic(topic.name(), topic.id(), topic.config(), Collections.unmodifiableList(all));
     }
 

@@ -91,7 +91,7 @@ final class MetadataHandler implements ApiHandler {
         MetadataResponsePartition described = new MetadataResponsePartition()
                 .setPartitionIndex(partition.index())
                 .setLeaderEpoch(NO_LEADER_EPOCH);
-        return brokers.leader(partition.stream().name(), partition.owner())
+        return brokers.leaderOf(partition)
                 .map(leader -> described
                         .setLeaderId(leader.id())
                         .setReplicaNodes(List.of(leader.id()))

@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.metadata;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.proxy.kafka.api.Brokers;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.owned.ProxyRanking;
 import io.daybook.proxy.server.KafkaNodeIds;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A registered proxy that owns the stream leads it, also while it drains or does not respond, because no other
- *       proxy can acquire the stream before the hand-over or the end of the owner's session.
+ *       proxy can acquire the stream before the hand-over or the end of the owner's registration.
  *   <li>Otherwise the first broker in the {@link ProxyRanking} that is not draining leads. Any other proxy would offer
  *       the stream to that one. This covers a dead owner, and an application that writes directly.
  *   <li>If all brokers are draining, the first of them leads, so that consumers can still fetch.
@@ -42,24 +43,27 @@ final class RegisteredBrokers implements Brokers {
     private static final Logger LOG = LoggerFactory.getLogger(RegisteredBrokers.class);
 
     /** @param node the proxy as a broker, or null if it has no Kafka port */
-    private record Proxy(@Nullable Node node, boolean draining) {}
+    private record Proxy(@Nullable Node node, boolean draining, String instanceId) {}
 
     private final String clusterId;
     private final String selfUrl;
     private final Node self;
+    private final Proxy selfProxy;
     private final BooleanSupplier selfDraining;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private final Set<String> reportedWithoutPort = ConcurrentHashMap.newKeySet();
     // All proxies by URL. The map is replaced, and never changed.
     private volatile Map<String, Proxy> proxies;
 
-    RegisteredBrokers(String namespaceId, String selfUrl, HostPort address, BooleanSupplier selfDraining) {
+    RegisteredBrokers(
+            String namespaceId, String selfUrl, String selfInstance, HostPort address, BooleanSupplier selfDraining) {
         UUID hash = UUID.nameUUIDFromBytes(namespaceId.getBytes(StandardCharsets.UTF_8));
         this.clusterId = new Uuid(hash.getMostSignificantBits(), hash.getLeastSignificantBits()).toString();
         this.selfUrl = selfUrl;
         this.self = node(address);
+        this.selfProxy = new Proxy(self, false, selfInstance);
         this.selfDraining = selfDraining;
-        this.proxies = Map.of(selfUrl, new Proxy(self, false));
+        this.proxies = Map.of(selfUrl, selfProxy);
     }
 
     private static Node node(HostPort address) {
@@ -76,9 +80,10 @@ final class RegisteredBrokers implements Brokers {
                         each.address(),
                         new Proxy(
                                 each.kafkaAddress().isEmpty() ? null : node(HostPort.parse(each.kafkaAddress())),
-                                each.draining())));
-        // This proxy has no registration between the expiry of a session and the start of the next one.
-        next.put(selfUrl, new Proxy(self, false));
+                                each.draining(),
+                                each.instanceId())));
+        // This proxy has no registration for a short time after an eviction or the expiry of its session.
+        next.put(selfUrl, selfProxy);
         proxies = next;
         reportedWithoutPort.retainAll(next.keySet());
         loaded.complete(null);
@@ -140,6 +145,13 @@ final class RegisteredBrokers implements Brokers {
             firstDraining = firstDraining == null ? node : firstDraining;
         }
         return Optional.ofNullable(firstDraining);
+    }
+
+    /** Returns the leader of a partition. A proxy that was restarted does not own the streams of its predecessor. */
+    Optional<Node> leaderOf(Topic.Partition partition) {
+        Proxy registered = proxies.get(partition.owner());
+        boolean live = registered != null && registered.instanceId().equals(partition.ownerInstance());
+        return leader(partition.stream().name(), live ? partition.owner() : "");
     }
 
     /** Returns whether {@code address} is the URL of a draining proxy. */

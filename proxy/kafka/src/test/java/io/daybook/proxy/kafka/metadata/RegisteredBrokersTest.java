@@ -20,7 +20,7 @@ final class RegisteredBrokersTest {
 
     private boolean selfDraining;
     private final RegisteredBrokers brokers =
-            new RegisteredBrokers("cluster", SELF, new HostPort("self", 9092), () -> selfDraining);
+            new RegisteredBrokers("cluster", SELF, "instance", new HostPort("self", 9092), () -> selfDraining);
 
     private Optional<String> leader(String owner) {
         return brokers.leader(STREAM, owner).map(Node::host);
