@@ -13,11 +13,11 @@ final class EarlierRelease {
     private EarlierRelease() {}
 
     /**
-     * Returns the directory with the jars of {@code commit}. The property {@code daybook.earlier} names a directory
-     * that has them already. Skips the test without Git, Maven or the commit.
+     * Returns the directory with the jars of {@code commit}. The property {@code daybook.earlier.COMMIT} names a
+     * directory that has them already. Skips the test without Git, Maven or the commit.
      */
     static Path jars(String commit) throws IOException, InterruptedException {
-        String given = System.getProperty("daybook.earlier");
+        String given = System.getProperty("daybook.earlier." + commit);
         if (given != null) {
             return Path.of(given);
         }

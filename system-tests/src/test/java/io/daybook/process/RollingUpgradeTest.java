@@ -36,9 +36,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades ZooKeeper, three bookies and two proxies from commit b5f88e7 by the steps of docs/upgrade.md, and then rolls
- * the proxies and ZooKeeper back. Clients of both releases append all the time. No append may fail, and every record
- * must be stored once and in order.
+ * Upgrades ZooKeeper, three bookies and two proxies from an earlier release by the steps of docs/upgrade.md, and then
+ * rolls the proxies and ZooKeeper back. Clients of both releases append all the time. No append may fail, and every
+ * record must be stored once and in order.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Tag("interop")
@@ -122,9 +122,19 @@ class RollingUpgradeTest {
 
     @Test
     void upgradesAndRollsBackWithoutAFailedAppend() throws Exception {
-        earlier = EarlierRelease.jars("b5f88e7");
+        upgradeFrom("b5f88e7", "unknown");
+    }
+
+    /** The proxies of this release neither respond to pings nor return after an eviction. */
+    @Test
+    void upgradesFromAReleaseWithoutEvictions() throws Exception {
+        upgradeFrom("007ed675", "0.1.0-SNAPSHOT");
+    }
+
+    private void upgradeFrom(String commit, String version) throws Exception {
+        earlier = EarlierRelease.jars(commit);
         try {
-            run();
+            run(version);
         } finally {
             finished = true;
             for (Server server : servers) {
@@ -133,7 +143,7 @@ class RollingUpgradeTest {
         }
     }
 
-    private void run() throws Exception {
+    private void run(String earlierVersion) throws Exception {
         Server zooKeeper = new Server(
                 "zookeeper", "zookeeper", "--data", directory.resolve("zk").toString());
         uri = zooKeeper.restart(false).replaceFirst("ready metadata=(\\S+).*", "$1");
@@ -152,14 +162,15 @@ class RollingUpgradeTest {
                 DaybookProcess oldClient =
                         earlierCommand("stream", "append", "old-client", "--create", "--proxy", addresses)) {
             startLoads(client, oldClient);
-            assertThat(awaitHealthy()).contains("version  unknown");
+            assertThat(awaitHealthy()).contains("version  " + earlierVersion);
 
             restart("upgrade", zooKeeper, true);
             for (Server bookie : bookies) {
                 CommandOutcome check = CommandOutcome.daybook(
                         "bookie", "ok-to-stop", bookie.name, "--wait", "3min", "--metadata", uri);
                 assertThat(check.code()).as(check.text() + check.err()).isZero();
-                assertThat(restart("upgrade", bookie, true)).contains("(mixed)");
+                assertThat(restart("upgrade", bookie, true))
+                        .contains(earlierVersion.equals(Release.VERSION) ? earlierVersion : "(mixed)");
             }
             restart("upgrade", proxies.get(0), true);
             assertThat(restart("upgrade", proxies.get(1), true)).contains("version  " + Release.VERSION + "\n");
