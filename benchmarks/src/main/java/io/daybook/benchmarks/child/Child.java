@@ -92,8 +92,35 @@ public final class Child {
         process.toHandle().destroy();
     }
 
+    /** Suspends the process with SIGSTOP. Until it is resumed, it does not notice the exit of its parent. */
+    public void suspend() throws IOException {
+        signal("STOP");
+    }
+
+    /** Resumes a suspended process with SIGCONT. */
+    public void resume() throws IOException {
+        signal("CONT");
+    }
+
+    private void signal(String signal) throws IOException {
+        // The id of a process that has exited may belong to another one.
+        if (!process.isAlive()) {
+            throw new IOException("%s has exited: %s".formatted(name, lastLogLine()));
+        }
+        Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + pid()).start();
+        if (kill.onExit().join().exitValue() != 0) {
+            throw new IOException("cannot send SIG%s to %s".formatted(signal, name));
+        }
+    }
+
+    /** Stops the process gracefully with SIGTERM, and waits for it to exit. */
+    public void stop() {
+        requestStop();
+        awaitExitOrKill();
+    }
+
     /** Kills the process without waiting for it to exit. */
-    void kill() {
+    public void kill() {
         process.toHandle().destroyForcibly();
     }
 

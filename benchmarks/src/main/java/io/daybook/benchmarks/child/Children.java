@@ -90,8 +90,7 @@ public final class Children implements AutoCloseable {
 
     /** Stops one process gracefully and waits for it to exit. The other processes keep running. */
     public void stop(Child child) {
-        child.requestStop();
-        child.awaitExitOrKill();
+        child.stop();
         synchronized (this) {
             running.remove(child);
         }

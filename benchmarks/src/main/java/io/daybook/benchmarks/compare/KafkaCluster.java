@@ -28,6 +28,9 @@ public final class KafkaCluster implements Servers {
     private final StockRelease release;
     private final Path directory;
     private final Children nodes = new Children();
+    private final List<Broker> started = new ArrayList<>();
+
+    private record Broker(int port, JavaCommand command, Child process) {}
 
     /**
      * Creates the cluster without starting it.
@@ -58,17 +61,33 @@ public final class KafkaCluster implements Servers {
         }
         String classPath = release.classPath(List.of(ExitWithParent.copyTo(directory.resolve("classes"))));
         format(classPath, files);
-        List<Child> started = new ArrayList<>();
         for (int node = 0; node < count; node++) {
-            started.add(spawn(
-                    node,
-                    new JavaCommand(
-                            PeerJvmOptions.broker(directory), classPath, "kafka.Kafka", List.of(files.get(node)))));
+            JavaCommand command = new JavaCommand(
+                    PeerJvmOptions.broker(directory), classPath, "kafka.Kafka", List.of(files.get(node)));
+            started.add(new Broker(ports.get(node), command, spawn(node, command)));
         }
-        for (int node = 0; node < count; node++) {
-            LoopbackPorts.awaitListening(started.get(node), ports.get(node));
+        for (Broker broker : started) {
+            LoopbackPorts.awaitListening(broker.process(), broker.port());
         }
         return brokers.toString();
+    }
+
+    /** Returns the number of the node that serves clients on {@code port}, or -1 if there is none. */
+    public int nodeAt(int port) {
+        return started.stream().map(Broker::port).toList().indexOf(port);
+    }
+
+    /** Returns the latest process of a node. */
+    public Child process(int node) {
+        return started.get(node).process();
+    }
+
+    /** Stops a node gracefully if it runs, starts it again, and waits until it accepts connections. */
+    public void restartNode(int node) throws IOException {
+        Broker broker = started.get(node);
+        nodes.stop(broker.process());
+        started.set(node, new Broker(broker.port(), broker.command(), spawn(node, broker.command())));
+        LoopbackPorts.awaitListening(process(node), broker.port());
     }
 
     /** Writes the configuration file of a node, and returns its path. */

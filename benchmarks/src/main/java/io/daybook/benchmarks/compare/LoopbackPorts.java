@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /** Chooses ports for servers that cannot report an ephemeral port, and waits until those servers listen. */
-final class LoopbackPorts {
+public final class LoopbackPorts {
     private static final long START_TIMEOUT_SECONDS = 90;
     private static final long POLL_INTERVAL_MILLIS = 100;
 
     private LoopbackPorts() {}
 
     /** Returns {@code count} different ports that are not in use. */
-    static List<Integer> free(int count) throws IOException {
+    public static List<Integer> free(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         List<Integer> ports = new ArrayList<>();
         try {

@@ -15,6 +15,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,6 +79,17 @@ public final class PeerRun {
         String classPath = release.classPath(entries);
         compile(adapter, classPath, classes);
         return new PeerRun(directory, classPath, adapter);
+    }
+
+    /**
+     * Compiles an adapter against this program's own class path, and returns a loader that runs it in this process.
+     *
+     * @throws IOException if there is no compiler, or the source does not compile
+     */
+    public static URLClassLoader loaderOf(String adapter, Path directory) throws IOException {
+        Path classes = Directories.create(directory.resolve("adapter"));
+        compile(adapter, System.getProperty("java.class.path"), classes);
+        return new URLClassLoader(new URL[] {classes.toUri().toURL()}, PeerRun.class.getClassLoader());
     }
 
     private static void compile(String adapter, String classPath, Path classes) throws IOException {

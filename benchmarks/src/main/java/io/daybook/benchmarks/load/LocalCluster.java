@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -58,6 +60,7 @@ public final class LocalCluster implements Servers {
     private volatile String uri = "";
     // The bookies' ports. Empty until the bookies have started.
     private volatile List<Integer> ports = List.of();
+    private volatile List<MemberPorts> members = List.of();
 
     /**
      * Creates a cluster with the default memory limits, without starting it.
@@ -120,31 +123,58 @@ public final class LocalCluster implements Servers {
         return HostPort.parse(jsonField(ready, "admin"));
     }
 
+    /** The ports of a ZooKeeper server. */
+    public record MemberPorts(int client, int quorum, int election) {}
+
+    /**
+     * Starts all servers like {@link #start}, with ZooKeeper servers that can be restarted.
+     *
+     * @param members the ports of the members of an ensemble, or of one standalone server
+     * @throws IOException if a server does not start
+     */
+    public void startWithMembers(MetadataInitializer init, List<MemberPorts> members) throws IOException {
+        this.members = List.copyOf(members);
+        restartZooKeeper();
+        uri = members.stream()
+                .map(member -> "127.0.0.1:" + member.client())
+                .collect(Collectors.joining(";", "zk+hierarchical://", "/ledgers"));
+        init.initialize(uri);
+        startBookies();
+    }
+
+    /** Stops the ZooKeeper servers of {@link #startWithMembers} if they run, starts them, and waits until they serve. */
+    public void restartZooKeeper() throws IOException {
+        zooKeeperProcess.stop();
+        String servers = IntStream.range(0, members.size())
+                .mapToObj(i -> (i + 1) + "=127.0.0.1:" + members.get(i).quorum() + ":"
+                        + members.get(i).election())
+                .collect(Collectors.joining(","));
+        for (int i = 0; i < members.size(); i++) {
+            String name = "zookeeper-" + i;
+            List<Object> args = new ArrayList<>(List.of("zookeeper", "--data", directory.resolve(name)));
+            args.addAll(List.of("--port", members.get(i).client()));
+            args.addAll(List.of("--set", "zookeeper.id=" + (i + 1), "--set", "zookeeper.servers=" + servers));
+            spawn(zooKeeperProcess, name, List.of("-Xmx256m"), args.toArray());
+        }
+        for (Child member : zooKeeperServers()) {
+            awaitReady(member);
+        }
+    }
+
+    /** Returns the processes of ZooKeeper, in the order of their ids. */
+    public List<Child> zooKeeperServers() {
+        return zooKeeperProcess.all();
+    }
+
     /** Starts the bookies. After a restart they use their previous ports. */
     private void startBookies() throws IOException {
         starting = true;
         if (cancelled) {
             throw new IOException("the start of the temporary cluster was cancelled");
         }
-        List<String> bookieOptions = new ArrayList<>(LauncherOptions.find().bookie(System.getenv()));
-        bookieOptions.addAll(memoryLimits);
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < bookies; i++) {
-            Path bookieDirectory = directory.resolve("bookie-" + i);
-            started.add(spawn(
-                    bookieProcesses,
-                    "bookie-" + i,
-                    bookieOptions,
-                    "bookie",
-                    "start",
-                    "--metadata",
-                    uri,
-                    "--port",
-                    ports.isEmpty() ? 0 : ports.get(i),
-                    "--journal",
-                    bookieDirectory.resolve("journal"),
-                    "--data",
-                    bookieDirectory.resolve("data")));
+            started.add(spawnBookie(i));
         }
         List<Integer> boundPorts = new ArrayList<>();
         for (Child child : started) {
@@ -153,6 +183,30 @@ public final class LocalCluster implements Servers {
         }
         ports = boundPorts;
         starting = false;
+    }
+
+    private Child spawnBookie(int index) throws IOException {
+        List<String> options = new ArrayList<>(LauncherOptions.find().bookie(System.getenv()));
+        options.addAll(memoryLimits);
+        Path home = directory.resolve("bookie-" + index);
+        List<Object> args = new ArrayList<>(List.of("bookie", "start", "--metadata", uri));
+        args.addAll(List.of("--port", ports.isEmpty() ? 0 : ports.get(index)));
+        args.addAll(List.of("--journal", home.resolve("journal"), "--data", home.resolve("data")));
+        return spawn(bookieProcesses, "bookie-" + index, options, args.toArray());
+    }
+
+    /** Returns the latest process of a bookie. */
+    public Child bookie(int index) {
+        return bookieProcesses.all().stream()
+                .filter(process -> process.name().equals("bookie-" + index))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Stops a bookie gracefully if it runs, starts it on the same port, and waits until it is ready. */
+    public void restartBookie(int index) throws IOException {
+        bookieProcesses.stop(bookie(index));
+        awaitReady(spawnBookie(index));
     }
 
     /** The addresses of a proxy's ports. */

@@ -4,12 +4,10 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.load.LocalCluster;
 import io.daybook.benchmarks.load.LocalCluster.RunningProxy;
+import io.daybook.benchmarks.load.ServerProbes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Proxy;
-import java.net.Socket;
 import java.net.URI;
-import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +32,6 @@ final class ScaleCluster implements AutoCloseable {
     private static final List<String> HEAP = List.of("-Xmx1g");
     // The launcher's options turn off the attach mechanism, which jcmd needs.
     private static final List<String> PROXY_OPTIONS = List.of("-Xmx1g", "-XX:-DisableAttachMechanism");
-    private static final int TIMEOUT_MILLIS = 60_000;
     private static final int LOG_LINES_MAX = 10;
     private static final Pattern LOG_PROBLEM = Pattern.compile("\\b(WARN|ERROR)\\b|OutOfMemoryError");
 
@@ -74,11 +71,7 @@ final class ScaleCluster implements AutoCloseable {
     /** Returns the number of requests that ZooKeeper has received, including the pings of its sessions. */
     long zooKeeperRequests() throws IOException {
         URI metadata = URI.create(servers.uri());
-        try (Socket socket = new Socket(metadata.getHost(), metadata.getPort())) {
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
-            return figure(text(socket.getInputStream()), "Received:");
-        }
+        return figure(ServerProbes.zooKeeper(metadata.getHost(), metadata.getPort()), "Received:");
     }
 
     /** Returns the CPU time that all servers have used. */
@@ -96,7 +89,7 @@ final class ScaleCluster implements AutoCloseable {
     List<Long> ownedStreams() throws IOException {
         List<Long> counts = new ArrayList<>();
         for (RunningProxy proxy : proxies) {
-            counts.add(figure(metrics(proxy.admin()), "daybook_proxy_streams_owned"));
+            counts.add(figure(ServerProbes.metrics(proxy.admin()), "daybook_proxy_streams_owned"));
         }
         return counts;
     }
@@ -104,7 +97,7 @@ final class ScaleCluster implements AutoCloseable {
     /** Measures the cluster's footprint, which causes a full garbage collection in each proxy. */
     ClusterFootprint footprint() throws IOException {
         long owned = ownedStreams().stream().mapToLong(Long::longValue).sum();
-        String zooKeeper = metrics(Objects.requireNonNull(zooKeeperAdmin));
+        String zooKeeper = ServerProbes.metrics(Objects.requireNonNull(zooKeeperAdmin));
         return new ClusterFootprint(
                 proxyHeapBytes(),
                 figure(zooKeeper, "daybook_zookeeper_znodes"),
@@ -129,16 +122,6 @@ final class ScaleCluster implements AutoCloseable {
             }
         }
         return sum;
-    }
-
-    private static String metrics(HostPort admin) throws IOException {
-        URLConnection connection =
-                URI.create("http://%s/metrics".formatted(admin)).toURL().openConnection(Proxy.NO_PROXY);
-        connection.setConnectTimeout(TIMEOUT_MILLIS);
-        connection.setReadTimeout(TIMEOUT_MILLIS);
-        try (InputStream page = connection.getInputStream()) {
-            return text(page);
-        }
     }
 
     private static String text(InputStream in) throws IOException {

@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
             BenchCommit.class,
             BenchCompare.class,
             BenchScale.class,
+            BenchFailover.class,
             BenchChart.class,
             BenchMicro.class
         })

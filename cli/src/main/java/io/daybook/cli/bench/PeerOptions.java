@@ -92,9 +92,14 @@ final class PeerOptions {
     Map<Product, StockRelease> releases(List<Peer> peers) throws IOException {
         Map<Product, StockRelease> releases = new EnumMap<>(Product.class);
         for (Product product : products(peers)) {
-            releases.put(product, classPath == null ? download(product) : parse(product, classPath));
+            releases.put(product, release(product, classPath));
         }
         return releases;
+    }
+
+    /** Returns the release on {@code classPath}, or downloads the default release if that is null. */
+    static StockRelease release(Product product, @Nullable String classPath) throws IOException {
+        return classPath == null ? download(product) : parse(product, classPath);
     }
 
     private static StockRelease parse(Product product, String classPath) {

@@ -1,0 +1,70 @@
+package io.daybook.benchmarks.failover;
+
+import io.daybook.benchmarks.child.Child;
+import io.daybook.benchmarks.compare.KafkaCluster;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** Stock Kafka brokers under faults. The victim coordinates the groups, and leads a partition of each topic. */
+final class KafkaSubject implements FailoverSubject {
+    private final FailoverPlan plan;
+    private final KafkaCluster cluster;
+    private final KafkaClientLoad clients;
+    private int victim;
+
+    KafkaSubject(FailoverPlan plan, KafkaCluster cluster, KafkaClientLoad clients) {
+        this.plan = plan;
+        this.cluster = cluster;
+        this.clients = clients;
+    }
+
+    @Override
+    public Map<String, List<CheckedLog>> logs() {
+        return clients.logs();
+    }
+
+    @Override
+    public void create(LoadSession session) {
+        clients.create(session);
+    }
+
+    @Override
+    public String prepare(LoadSession session) throws IOException {
+        if (cluster.process(victim).waitForExit(0)) {
+            cluster.restartNode(victim);
+        }
+        clients.restoreLeaders(session);
+        clients.start(session);
+        session.awaitResumed();
+        victim = cluster.nodeAt(clients.coordinatorPort());
+        session.runFor(plan.warmup());
+        return cluster.process(victim).name() + " is the coordinator";
+    }
+
+    @Override
+    public void inject(FailoverFault fault, LoadSession session) throws IOException {
+        Child broker = cluster.process(victim);
+        switch (fault) {
+            case NONE -> session.runFor(plan.baseline());
+            case KILL -> broker.kill();
+            case KILL_RESTART -> {
+                broker.kill();
+                cluster.restartNode(victim);
+            }
+            case TERM -> broker.stop();
+            case HANG -> Suspension.untilResumed(List.of(broker), session);
+            default -> throw new IllegalArgumentException("the fault %s does not apply to brokers".formatted(fault));
+        }
+    }
+
+    @Override
+    public FailoverReport.Takeovers takeovers() {
+        return new FailoverReport.Takeovers(null, null);
+    }
+
+    @Override
+    public void readBack(LoadSession session) {
+        clients.readBack(session);
+    }
+}

@@ -1,0 +1,31 @@
+package io.daybook.cli.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.cli.CommandOutcome;
+import io.daybook.cli.support.ExitCode;
+import org.junit.jupiter.api.Test;
+
+/** Tests the argument checks of {@code bench failover}, which run before any process is started. */
+final class BenchFailoverTest {
+    @Test
+    void rejectsAPlanThatCannotBeMeasured() {
+        failover("--rounds 0").assertFailed(ExitCode.USAGE, "rounds", "0");
+        failover("--streams 0").assertFailed(ExitCode.USAGE, "streams", "0");
+        failover("--only kill-restart,kill-restart").assertFailed(ExitCode.USAGE, "twice");
+        failover("--with floor").assertFailed(ExitCode.USAGE, "--with kafka");
+        assertThat(failover("--only flood").code()).isEqualTo(ExitCode.USAGE);
+    }
+
+    @Test
+    void rejectsOptionsThatWouldHaveNoEffect() {
+        failover("--only kill --streams 10").assertFailed(ExitCode.USAGE, "--streams", "kill-many");
+        failover("--only kill --outage 1s").assertFailed(ExitCode.USAGE, "--outage", "zookeeper-down");
+        failover("--only bookie-kill --with kafka").assertFailed(ExitCode.USAGE, "--with", "brokers");
+        failover("--stock-class-path libs").assertFailed(ExitCode.USAGE, "--with kafka");
+    }
+
+    private static CommandOutcome failover(String options) {
+        return CommandOutcome.daybook(("bench failover " + options).split(" ", -1));
+    }
+}
