@@ -19,7 +19,6 @@ import io.daybook.ledger.session.ReadMetrics;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +42,6 @@ final class LacQuery {
     private final long knownLac;
     private final EntryDigest digest;
     private final ReadMetrics metrics;
-    private final Predicate<BookieId> silent;
     private final Promise<Long> result;
 
     /** Why bookies gave no valid response. */
@@ -52,20 +50,19 @@ final class LacQuery {
     /** A bit mask of the slots that gave a valid response. */
     private long covered;
 
-    /** The bookies that have neither responded nor failed. */
-    private final List<BookieId> awaited = new ArrayList<>();
+    private final AwaitedBookies awaited;
 
     private long highestLac = -1;
 
     private LacQuery(
-            LedgerId ledger, Replication replication, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
+            LedgerId ledger, LedgerMetadata metadata, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
         this.ledger = ledger;
-        this.replication = replication;
+        this.replication = metadata.replication();
         this.knownLac = knownLac;
         this.digest = digest;
         this.metrics = clientLoop.readMetrics();
-        this.silent = clientLoop::isSilent;
         this.result = clientLoop.loop().promise();
+        this.awaited = new AwaitedBookies(metadata.lastFragment().bookies(), clientLoop, result);
     }
 
     /**
@@ -83,10 +80,9 @@ final class LacQuery {
             EntryDigest digest,
             ClientLoop clientLoop,
             Loop loop) {
-        LacQuery query = new LacQuery(ledger, metadata.replication(), knownLac, digest, clientLoop);
+        LacQuery query = new LacQuery(ledger, metadata, knownLac, digest, clientLoop);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
         List<BookieId> bookies = metadata.lastFragment().bookies();
-        query.awaited.addAll(bookies);
         for (int i = 0; i < bookies.size(); i++) {
             int slot = i;
             Futures.whenDone(
@@ -121,12 +117,12 @@ final class LacQuery {
             response.release();
         }
         boolean last = awaited.isEmpty();
-        boolean enough = knownLac == FULL_COVERAGE
-                ? replication.covers(covered)
-                : highestLac > knownLac || (covered != 0 && awaited.stream().allMatch(silent));
+        boolean enough = knownLac == FULL_COVERAGE ? replication.covers(covered) : highestLac > knownLac;
         if (enough) {
             // Later responses complete the promise again, which has no effect.
             result.complete(highestLac);
+        } else if (knownLac != FULL_COVERAGE && covered != 0) {
+            awaited.whenAllSilent(() -> result.complete(highestLac));
         } else if (last) {
             result.completeExceptionally(new LedgerException.ReadFailed(
                     "the last confirmed entry of ledger %s is unknown: too few of its bookies responded: %s"

@@ -16,9 +16,7 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,11 +34,9 @@ final class LedgerProbe {
     private final EntryDigest digest;
     private final TailWatch tail;
     private final boolean quorumSuffices;
-    private final Predicate<BookieId> silent;
     private final Promise<Probe> result;
     private @Nullable LedgerEntry newest;
-    // The bookies that have neither responded nor failed.
-    private final List<BookieId> awaited;
+    private final AwaitedBookies awaited;
 
     // Bit masks of slots.
     private long responded;
@@ -51,7 +47,7 @@ final class LedgerProbe {
             EntryDigest digest,
             TailWatch tail,
             boolean quorumSuffices,
-            Predicate<BookieId> silent,
+            ClientLoop clientLoop,
             Promise<Probe> result) {
         this.ledger = ledger;
         this.replication = tail.metadata().replication();
@@ -59,8 +55,7 @@ final class LedgerProbe {
         this.tail = tail;
         this.quorumSuffices = quorumSuffices;
         this.result = result;
-        this.silent = silent;
-        this.awaited = new ArrayList<>(tail.metadata().lastFragment().bookies());
+        this.awaited = new AwaitedBookies(tail.metadata().lastFragment().bookies(), clientLoop, result);
     }
 
     /** Completes {@code result} as {@link LedgerReader#probe} describes. */
@@ -72,7 +67,7 @@ final class LedgerProbe {
             boolean quorumSuffices,
             ClientLoop clientLoop,
             Promise<Probe> result) {
-        LedgerProbe probe = new LedgerProbe(ledger, digest, tail, quorumSuffices, clientLoop::isSilent, result);
+        LedgerProbe probe = new LedgerProbe(ledger, digest, tail, quorumSuffices, clientLoop, result);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value(), firstWantedEntry);
         List<BookieId> bookies = tail.metadata().lastFragment().bookies();
         for (int i = 0; i < bookies.size(); i++) {
@@ -109,9 +104,9 @@ final class LedgerProbe {
             finish(false);
         } else if (last || (proven && quorumSuffices)) {
             finish(proven);
-        } else if (!quorumSuffices && awaited.stream().allMatch(silent)) {
+        } else if (!quorumSuffices) {
             // A timeout would have the same result.
-            finish(false);
+            awaited.whenAllSilent(() -> finish(false));
         }
     }
 

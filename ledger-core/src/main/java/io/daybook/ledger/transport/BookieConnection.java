@@ -5,6 +5,7 @@ import io.daybook.base.error.Check;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PassClock;
 import io.daybook.base.seam.Conn;
 import io.daybook.base.seam.ConnHandler;
 import io.daybook.base.seam.HostPort;
@@ -63,6 +64,7 @@ final class BookieConnection {
     private final BookieId bookie;
     private final boolean v3;
     private final Loop loop;
+    private final PassClock clock;
     private final Transport transport;
     private final BookieResolver resolver;
     private final PoolConfig config;
@@ -115,6 +117,7 @@ final class BookieConnection {
             BookieId bookie,
             boolean v3,
             Loop loop,
+            PassClock clock,
             Transport transport,
             BookieResolver resolver,
             PoolConfig config,
@@ -124,6 +127,7 @@ final class BookieConnection {
         this.bookie = bookie;
         this.v3 = v3;
         this.loop = loop;
+        this.clock = clock;
         this.transport = transport;
         this.resolver = resolver;
         this.config = config;
@@ -231,7 +235,7 @@ final class BookieConnection {
 
     private void expectResponse(Pending pending) {
         if (!pending.isLongPoll()) {
-            gap.onRequest(pending.startNanos());
+            gap.onRequest(clock.nanos());
         }
         scheduleTimeout(pending.deadlineNanos);
     }

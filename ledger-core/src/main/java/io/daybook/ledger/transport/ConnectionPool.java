@@ -83,7 +83,8 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     }
 
     private BookieConnection connection(BookieId bookie, boolean v3) {
-        return new BookieConnection(bookie, v3, loop, transport, resolver, config, allocator, metrics, gaps.of(bookie));
+        return new BookieConnection(
+                bookie, v3, loop, clock, transport, resolver, config, allocator, metrics, gaps.of(bookie));
     }
 
     @Override

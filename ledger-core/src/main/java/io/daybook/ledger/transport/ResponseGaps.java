@@ -19,8 +19,11 @@ public final class ResponseGaps {
     /** A connection that fails after a shorter gap was refused or closed by the bookie, and has not timed out. */
     private static final long TIMEOUT_MIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Limits the writes to memory that the loops share. */
-    private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    /**
+     * Only one request in this period is recorded, so that the others, and their responses, write nothing to the memory
+     * that the loops share. A gap can therefore begin late, but never early.
+     */
+    private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Map<BookieId, Gap> gaps = new ConcurrentHashMap<>();
 
@@ -35,11 +38,14 @@ public final class ResponseGaps {
         private volatile long lastRequestNanos;
 
         void onRequest(long nowNanos) {
+            if (Math.abs(nowNanos - lastRequestNanos) < RESOLUTION_NANOS) {
+                return;
+            }
             if (!isOpen(nowNanos)) {
                 sinceNanos = nowNanos;
                 lastRequestNanos = nowNanos;
                 open = true;
-            } else if (nowNanos - lastRequestNanos > RESOLUTION_NANOS) {
+            } else {
                 lastRequestNanos = nowNanos;
             }
         }

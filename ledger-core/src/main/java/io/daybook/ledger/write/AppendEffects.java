@@ -37,6 +37,11 @@ public interface AppendEffects<T> {
         return false;
     }
 
+    /** Returns whether a bookie is registered and not silent. */
+    default boolean appearsAlive(BookieId bookie) {
+        return true;
+    }
+
     /** Returns whether the metadata store is known to be unreachable. */
     default boolean isMetadataSuspended() {
         return false;

@@ -601,14 +601,19 @@ public final class AppendProtocol<T> {
         restore(slots);
     }
 
-    /** Takes back failed bookies that an ack quorum needs (R46f, R46j). Returns false if none is worth an attempt. */
-    private boolean restoreNeeded() {
+    /**
+     * Takes back failed bookies that an ack quorum needs (R46f, R46j). Returns false if none is worth an attempt.
+     *
+     * @param lastResort whether to include bookies that are unregistered or silent
+     */
+    private boolean restoreNeeded(boolean lastResort) {
         if (neededLaggards() != 0) {
             restoreOneLaggard();
             return true;
         }
-        long slots =
-                change.returnedSlots(effects::mayHaveRecovered) & ensemble.writeSetsWithoutAckQuorum(change.failed());
+        long slots = change.returnedSlots(
+                        bookie -> effects.mayHaveRecovered(bookie) && (lastResort || effects.appearsAlive(bookie)))
+                & ensemble.writeSetsWithoutAckQuorum(change.failed());
         if (slots != 0) {
             trace.note("tried again for the ack quorum: %s", change.describe(slots));
             restore(slots);
@@ -623,6 +628,7 @@ public final class AppendProtocol<T> {
         while (neededLaggards() != 0) {
             restoreOneLaggard();
         }
+        restoreNeeded(effects.isMetadataSuspended());
         if (change.anyFailed()) {
             retries.schedule();
         }
@@ -641,11 +647,16 @@ public final class AppendProtocol<T> {
             return;
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
-        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && restoreNeeded()) {
+        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && restoreNeeded(false)) {
             maybeChange();
             return;
         }
         plan = change.orLastResort(plan, effects::pickQuarantined);
+        if ((plan.verdict() == EnsembleChange.Verdict.TOO_FEW || effects.isMetadataSuspended())
+                && restoreNeeded(true)) {
+            maybeChange();
+            return;
+        }
         if (plan.verdict() == EnsembleChange.Verdict.CHANGE
                 && effects.isMetadataSuspended()
                 && ensemble.keepsAckQuorum(change.failed())) {

@@ -70,17 +70,25 @@ final class MetadataUpdater {
 
     /** Retries the ensemble change after a backoff. If the store was unreachable, first polls it until it responds. */
     void retryChange(long backoffNanos) {
-        loop.schedule(backoffNanos, () -> {
+        retryChangeAfter(backoffNanos, backoffNanos);
+    }
+
+    private void retryChangeAfter(long delayNanos, long backoffNanos) {
+        loop.schedule(delayNanos, () -> {
             event.accept(protocol::onBookiesReturned);
-            if ((storeUnavailable || clientLoop.isMetadataSuspended()) && protocol.mode() != AppendProtocol.Mode.DEAD) {
+            if (isStoreUnreachable() && protocol.mode() != AppendProtocol.Mode.DEAD) {
                 Futures.whenDone(clientLoop.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
                     storeUnavailable = isUnavailable(failure);
-                    retryChange(storeUnavailable ? backoffNanos : 0);
+                    retryChangeAfter(isStoreUnreachable() ? backoffNanos : 0, backoffNanos);
                 });
             } else {
                 event.accept(protocol::onChangeRetry);
             }
         });
+    }
+
+    private boolean isStoreUnreachable() {
+        return storeUnavailable || clientLoop.isMetadataSuspended();
     }
 
     /** Returns whether the request failed because the store is unreachable, which means that nothing was written. */

@@ -639,6 +639,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
+    public boolean appearsAlive(BookieId bookie) {
+        return clientLoop.membership().find(bookie) != null && !clientLoop.isSilent(bookie);
+    }
+
+    @Override
     public boolean isMetadataSuspended() {
         return clientLoop.isMetadataSuspended();
     }

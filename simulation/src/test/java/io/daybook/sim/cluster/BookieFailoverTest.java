@@ -11,6 +11,8 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.LedgerClients;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
@@ -74,13 +76,7 @@ class BookieFailoverTest {
     void usesAQuarantinedBookieBeforeFailingALedger(int bookies) {
         keep(bookies);
         LedgerWriter writer = create();
-        ClusterBookie blamed = member(writer, 0);
-        CompletableFuture<Long> interrupted = writer.append(ENTRY);
-        blamed.node().pause(Duration.ofMillis(5500));
-        world.runFor(Duration.ofSeconds(6));
-        assertThat(interrupted).isCompleted();
-        assertThat(world.await(writer.decisions())).contains("did not respond");
-        append(writer, 1);
+        ClusterBookie blamed = quarantine(writer, 0);
 
         for (int slot = 1; slot < bookies - 1; slot++) {
             stop(member(writer, slot));
@@ -112,6 +108,68 @@ class BookieFailoverTest {
         world.metadata().outage(false);
         assertThat(world.runUntil(() -> !ensemble(writer).contains(failed.id()), HANG))
                 .isTrue();
+    }
+
+    @Test
+    void takesABookieBackWhenAnotherFailsDuringAMetadataOutage() {
+        // The connection must outlive the timeout, because an add on a new one needs the metadata (R65a).
+        ClientConfig config =
+                ClientConfig.builder().addTimeout(Duration.ofSeconds(1)).build();
+        SimNode host = cluster.newNode("impatient");
+        LedgerClient impatient = world.await(LedgerClients.open(
+                config, SimCluster.URI, host.metaStore(), host.transport(), host.loops("client", 1), host.entropy()));
+        LedgerWriter writer =
+                world.await(impatient.create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
+        append(writer, 1);
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        member(writer, 0).node().pause(Duration.ofMillis(1500));
+        append(writer, 10);
+        assertThat(world.await(writer.decisions())).contains("postponed");
+        member(writer, 1).node().kill();
+
+        append(writer, 3);
+    }
+
+    @Test
+    void prefersAQuarantinedSpareToASilentMember() {
+        keep(4);
+        LedgerWriter writer = create();
+        ClusterBookie spare = quarantine(writer, 0);
+        member(writer, 1).node().pause(HANG);
+        append(writer, 30);
+        stop(member(writer, 2));
+        append(writer, 1);
+
+        assertThat(ensemble(writer)).contains(spare.id());
+    }
+
+    @Test
+    void recoversWithAQuarantinedSpare() {
+        keep(4);
+        ClusterBookie spare = quarantine(create(), 0);
+        LedgerWriter writer =
+                world.await(client.create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 3))));
+        assertThat(ensemble(writer)).doesNotContain(spare.id());
+        promptly(writer.append(ENTRY));
+        member(writer, 0).node().kill();
+
+        LedgerReader recovered = world.await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
+        assertThat(recovered.metadata().lastFragment().bookies()).contains(spare.id());
+        assertThat(world.await(recovered.readBytes(0, 0))).containsExactly(ENTRY);
+    }
+
+    @Test
+    void endsQueriesWhenABookieTurnsOutToBeSilent() {
+        LedgerWriter writer = createEmpty();
+        LedgerReader reader = world.await(client.open(writer.ledger(), OpenOptions.DEFAULT));
+        world.runFor(PROMPTLY);
+        member(writer, 0).node().pause(HANG);
+        CompletableFuture<?> lac = reader.peekLastAddConfirmed();
+        CompletableFuture<?> probe = reader.probe(0, false);
+        world.runFor(Duration.ofSeconds(1));
+
+        promptly(CompletableFuture.allOf(lac, probe));
     }
 
     @Test
@@ -167,6 +225,18 @@ class BookieFailoverTest {
         append(writer, 3);
 
         assertThat(promptly(delivered)).containsExactly(ENTRY);
+    }
+
+    /** Pauses a member until an add has timed out. It is healthy afterwards. */
+    private ClusterBookie quarantine(LedgerWriter writer, int slot) {
+        ClusterBookie blamed = member(writer, slot);
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        blamed.node().pause(Duration.ofMillis(5500));
+        world.runFor(Duration.ofSeconds(6));
+        assertThat(interrupted).isCompleted();
+        assertThat(world.await(writer.decisions())).contains("did not respond");
+        append(writer, 1);
+        return blamed;
     }
 
     private List<ClusterBookie> keep(int count) {
