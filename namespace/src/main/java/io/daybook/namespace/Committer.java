@@ -3,9 +3,11 @@ package io.daybook.namespace;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.time.Clock;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Commits the position of a {@link LogReader} or {@link CursorReader} to its cursor. If a background commit fails, the
  * failure is kept and thrown by the application's next call. An auto-commit that fails in an outage is repeated
- * instead, so that reads continue; only closing the reader reports it.
+ * instead, so that reads continue for {@link #OUTAGE_MAX}.
  *
  * <p>Thread safety: the application, the auto-commit timer, I/O threads and {@link Daybook#close} all use this object.
  * Commits are submitted under its lock, so that the cursor receives them in increasing order.
@@ -23,8 +25,12 @@ import org.slf4j.LoggerFactory;
 final class Committer {
     private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
+    /** How long auto-commits may fail. If only this consumer is cut off, another one has the cursor meanwhile. */
+    private static final Duration OUTAGE_MAX = Duration.ofMinutes(2);
+
     private final StreamCursor cursor;
     private final ConsumerOptions options;
+    private final Clock clock;
 
     /** All records before this offset have been processed. This field and the next two are guarded by {@code this}. */
     private long processedOffset;
@@ -42,9 +48,13 @@ final class Committer {
     private volatile @Nullable Failure unreportedFailure;
     private volatile @Nullable Throwable lastReported;
 
-    private record Failure(long offset, RuntimeException cause, boolean repeated) {}
+    /** When the current series of repeated failures began. */
+    private volatile long outageStartNanos;
 
-    Committer(StreamCursor cursor, ConsumerOptions options) {
+    private record Failure(long offset, RuntimeException cause, boolean repeated, long nanos) {}
+
+    Committer(StreamCursor cursor, ConsumerOptions options, Clock clock) {
+        this.clock = clock;
         this.cursor = cursor;
         this.processedOffset = cursor.offset();
         this.submittedOffset = processedOffset;
@@ -63,15 +73,32 @@ final class Committer {
         });
     }
 
-    /** Throws if the cursor was lost or a background commit has failed. A failed commit is reported only once. */
+    /**
+     * Throws if the cursor was lost or a background commit has failed. A failed commit is reported only once,
+     * but an outage that has lasted too long is reported until a commit succeeds.
+     */
     void check() {
         StreamException lost = loss;
         if (lost != null) {
             throw markReported(lost);
         }
         Failure failure = unreportedFailure;
-        if (failure != null && !failure.repeated()) {
+        if (failure == null) {
+            return;
+        }
+        if (!failure.repeated()) {
             throwUnreported();
+        } else if (failure.nanos() - outageStartNanos >= OUTAGE_MAX.toNanos() && failure.offset() > cursor.offset()) {
+            // Schedules the next attempt, which the failing read will not do.
+            markProcessed(failure.offset());
+            throw new StreamException.Unavailable(
+                    StreamException.Outcome.UNKNOWN,
+                    "commits of cursor '%s' have failed for %d minutes, so another consumer may hold it; reads fail until a commit succeeds: %s"
+                            .formatted(
+                                    cursor.name(),
+                                    OUTAGE_MAX.toMinutes(),
+                                    failure.cause().getMessage()),
+                    failure.cause());
         }
     }
 
@@ -155,7 +182,8 @@ final class Committer {
                 onFailure(new Failure(
                         offset,
                         cause instanceof RuntimeException known ? known : new IllegalStateException(cause),
-                        automatic && cause instanceof StreamException.Unavailable));
+                        automatic && cause instanceof StreamException.Unavailable,
+                        clock.nanos()));
                 result.completeExceptionally(cause);
             }
         });
@@ -165,6 +193,7 @@ final class Committer {
     private void onFailure(Failure failure) {
         Failure earlier = unreportedFailure;
         if (failure.repeated() && earlier == null) {
+            outageStartNanos = failure.nanos();
             LOG.warn(
                     "reading continues, and the auto-commit will be repeated: {}",
                     failure.cause().getMessage());

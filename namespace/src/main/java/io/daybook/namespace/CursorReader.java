@@ -2,6 +2,7 @@ package io.daybook.namespace;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.LoopFuture;
+import io.daybook.base.time.SystemClock;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.Records;
@@ -42,7 +43,7 @@ public final class CursorReader implements StreamReader {
         this.stream = stream;
         this.cursor = cursor;
         this.reader = reader;
-        this.committer = new Committer(cursor, options);
+        this.committer = new Committer(cursor, options, SystemClock.INSTANCE);
         this.offset = reader.offset();
         committer.watch(reader::close);
     }

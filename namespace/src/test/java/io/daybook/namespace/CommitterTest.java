@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -16,7 +18,19 @@ class CommitterTest {
             new StreamException.Unavailable(StreamException.Outcome.UNKNOWN, "outage", null);
 
     private final FailingCursor cursor = new FailingCursor();
-    private final Committer committer = new Committer(cursor, ConsumerOptions.DEFAULT);
+    private Duration now = Duration.ZERO;
+    private final Clock clock = new Clock() {
+        @Override
+        public long nanos() {
+            return now.toNanos();
+        }
+
+        @Override
+        public long millis() {
+            return now.toMillis();
+        }
+    };
+    private final Committer committer = new Committer(cursor, ConsumerOptions.DEFAULT, clock);
 
     @Test
     void throwsCommitFailureOnceAtNextCall() {
@@ -62,8 +76,30 @@ class CommitterTest {
         assertThatThrownBy(failAutoCommit()::close).isSameAs(OUTAGE);
     }
 
+    @Test
+    void failsReadsAfterTwoMinutesOfFailuresUntilCommitSucceeds() {
+        Committer automatic = failAutoCommit();
+        now = Duration.ofSeconds(119);
+        automatic.flush();
+        assertThatCode(automatic::check).doesNotThrowAnyException();
+
+        now = Duration.ofSeconds(120);
+        automatic.flush();
+        assertThatThrownBy(automatic::check).hasCause(OUTAGE);
+        assertThatThrownBy(automatic::check).isInstanceOf(StreamException.Unavailable.class);
+
+        cursor.failure = null;
+        automatic.flush();
+        assertThatCode(automatic::check).doesNotThrowAnyException();
+
+        cursor.failure = OUTAGE;
+        automatic.markProcessed(2);
+        automatic.flush();
+        assertThatCode(automatic::check).as("in the next outage").doesNotThrowAnyException();
+    }
+
     private Committer failAutoCommit() {
-        Committer automatic = new Committer(cursor, ConsumerOptions.DEFAULT.withAutoCommit(true));
+        Committer automatic = new Committer(cursor, ConsumerOptions.DEFAULT.withAutoCommit(true), clock);
         cursor.failure = OUTAGE;
         automatic.markProcessed(1);
         automatic.flush();

@@ -80,6 +80,16 @@ public interface StreamCursor extends AutoCloseable {
         close();
     }
 
+    /**
+     * Calls {@link #releaseAfter} with the time that the client of a proxy has to resume a cursor.
+     *
+     * @hidden
+     */
+    @Internal
+    default void releaseUnlessResumed() {
+        releaseAfter(Duration.ofSeconds(5));
+    }
+
     /** Starts to {@linkplain #release release} the cursor, without waiting for the result. */
     @Override
     default void close() {

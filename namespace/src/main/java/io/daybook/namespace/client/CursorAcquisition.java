@@ -209,7 +209,13 @@ final class CursorAcquisition {
 
     private void hold(CursorRecord record, CursorNodes.Version version) {
         HeldCursor cursor = HeldCursor.start(nodes, stream, name, record, version, tail, loop);
-        if (!result.complete(cursor)) {
+        if (result.complete(cursor)) {
+            return;
+        }
+        if (resumedEpoch.isPresent()) {
+            // The consumer may have resumed elsewhere, and has then just lost the cursor to this request.
+            cursor.releaseUnlessResumed();
+        } else {
             cursor.close();
         }
     }

@@ -163,7 +163,8 @@ record NamedStream(
     public CompletableFuture<StreamCursor> resumeCursor(String cursor, CursorOptions options, long leaseEpoch) {
         Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
         return lifecycle.call(
-                result -> acquireCursor(cursor, options, OptionalLong.of(leaseEpoch), result), StreamCursor::close);
+                result -> acquireCursor(cursor, options, OptionalLong.of(leaseEpoch), result),
+                StreamCursor::releaseUnlessResumed);
     }
 
     @Override

@@ -61,6 +61,22 @@ class CursorOutageTest {
         assertThat(standby).isCompleted();
     }
 
+    @Test
+    void keepsStandbyWaitingWheneverLateResumeIsCancelled() {
+        long epoch = world.await(stream.openCursor("c", OPTIONS)).leaseEpoch();
+        CompletableFuture<StreamCursor> standby = other.openCursor("s", "c", OPTIONS);
+        boolean cancelled = true;
+        for (long micros = 50; cancelled; micros += micros / 4) {
+            CompletableFuture<StreamCursor> late = stream.resumeCursor("c", OPTIONS, epoch);
+            world.sim.runFor(Duration.ofNanos(micros * 1000));
+            cancelled = late.cancel(false);
+            run(1);
+
+            assertThat(standby).isNotDone();
+            world.await(stream.resumeCursor("c", OPTIONS, epoch));
+        }
+    }
+
     private void outage(int seconds) {
         world.sim.metadata().outage(true);
         run(seconds);

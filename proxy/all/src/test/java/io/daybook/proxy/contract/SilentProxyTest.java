@@ -99,6 +99,8 @@ class SilentProxyTest {
                 Daybook daybook = connect(relay.address(), ClientKind.proxyUrl())) {
             LogStream stream = await(daybook.async().create(name));
 
+            // Connects the stream's loop, which may not be the one that has created it.
+            await(stream.cursors());
             relay.freezeResponses();
             CompletableFuture<?> deletion = stream.delete();
             await(daybook.async().defaults());

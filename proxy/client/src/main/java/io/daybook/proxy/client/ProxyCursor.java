@@ -2,6 +2,7 @@ package io.daybook.proxy.client;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.wire.Failures;
@@ -13,6 +14,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,9 @@ final class ProxyCursor implements StreamCursor {
 
     /** Proxies of earlier releases report no lease epoch, and cannot resume a cursor. */
     private static final long NO_EPOCH = 0;
+
+    /** Until a stream is recovered, a proxy can see a lower tail than the failed one has delivered. */
+    private static final Duration RECOVERY_TIME = Duration.ofSeconds(30);
 
     private final ProxyPool pool;
     private final ProxyClientLoop loop;
@@ -75,6 +80,12 @@ final class ProxyCursor implements StreamCursor {
 
     /** Whether any session has sent the release. */
     private boolean releaseInDoubt;
+
+    /** Whether a proxy has failed since the cursor was last acquired. */
+    private boolean failingOver;
+
+    /** Until when a move beyond the tail is retried, or null if no proxy has failed. */
+    private @Nullable Deadline recoveryDeadline;
 
     private boolean releasing;
     private @Nullable StreamException failure;
@@ -189,6 +200,10 @@ final class ProxyCursor implements StreamCursor {
 
     private void onAcquired(CursorResponse response) {
         cancelSuperseded();
+        if (failingOver && opened.isDone()) {
+            recoveryDeadline = Deadline.after(loop.clock(), RECOVERY_TIME);
+        }
+        failingOver = false;
         long epoch = response.getLeaseEpoch();
         if (epoch == NO_EPOCH && !opened.isDone() && !options.start().equals(StartPosition.head())) {
             end(new StreamException.Unsupported(
@@ -259,6 +274,11 @@ final class ProxyCursor implements StreamCursor {
         if (silent.holds && leaseEpoch == NO_EPOCH) {
             return;
         }
+        if (!opened.isDone() && options.takeOver()) {
+            // A paused proxy could apply its copy of the request later, and so fence this client.
+            return;
+        }
+        failingOver = true;
         if (silent.holds) {
             superseded = silent;
         } else {
@@ -286,7 +306,9 @@ final class ProxyCursor implements StreamCursor {
         int sent = inFlight;
         inFlight = 0;
         if (reason instanceof StreamException.Unavailable) {
+            // If only this proxy is cut off from the metadata, the next one knows who holds the cursor.
             pool.avoid(failed.proxy);
+            failingOver = true;
         }
         if (reason.outcome() == Outcome.UNKNOWN) {
             countResumeInDoubt(failed);
@@ -301,8 +323,12 @@ final class ProxyCursor implements StreamCursor {
             resumesInDoubt--;
             connect();
         } else if (sent > 0 && reason instanceof StreamException.OffsetBeyondTail beyond && leaseEpoch != NO_EPOCH) {
-            failMovesBeyond(beyond, sent);
-            connect();
+            if (recoveryDeadline != null && !recoveryDeadline.expired(loop.clock())) {
+                reconnect = retries.retryLater(reason, this::connect);
+            } else {
+                failMovesBeyond(beyond, sent);
+                connect();
+            }
         } else if (sent > 0 && reason instanceof StreamException.Invalid && leaseEpoch != NO_EPOCH) {
             // The proxy closes the session when it rejects a move, but this client still holds the cursor.
             target = offset;
@@ -440,6 +466,8 @@ final class ProxyCursor implements StreamCursor {
                 onMoved(response);
             } else {
                 holds = true;
+                // A takeover that has waited for a silent proxy is no longer monitored.
+                proxy.silence().add(this);
                 onAcquired(response);
             }
         }

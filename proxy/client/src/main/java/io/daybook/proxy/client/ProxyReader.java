@@ -233,10 +233,7 @@ final class ProxyReader implements StreamReader {
 
     private void onFailure(StreamException reason, boolean renamed, Session failed) {
         // Until a stream is recovered, another proxy can see a lower tail than the failed one has reported.
-        boolean tailLags = reason instanceof StreamException.OffsetBeyondTail
-                && opened.isDone()
-                && !failed.responded
-                && retries.isWithinFailover();
+        boolean tailLags = reason instanceof StreamException.OffsetBeyondTail && opened.isDone() && !failed.responded;
         boolean retriable = renamed
                 || tailLags
                 || RetrySchedule.isTransient(reason)

@@ -29,6 +29,7 @@ final class RetriedChange<T> {
     private final ProxyPool pool;
     private final Predicate<Throwable> followsRename;
     private boolean inDoubt;
+    private int openAttempts;
 
     /** Creates a change. {@code followsRename} is as in {@link RetriedCall#send}. */
     RetriedChange(ProxyPool pool, Predicate<Throwable> followsRename) {
@@ -37,17 +38,19 @@ final class RetriedChange<T> {
     }
 
     /**
-     * Returns whether an attempt had an unknown outcome. If so, a later attempt may find the change already applied.
+     * Returns whether an attempt had an unknown outcome, or is still open at a silent proxy. If so, a later attempt may
+     * find the change already applied.
      */
     boolean inDoubt() {
-        return inDoubt;
+        return inDoubt || openAttempts > 0;
     }
 
     /** Sends a request that is idempotent because it carries the id of its stream. */
     CompletableFuture<T> send(BiConsumer<ProxyConnection, StreamObserver<T>> call) {
         return RetriedCall.change(
                 pool,
-                (proxy, response) -> UnaryCall.start(call, proxy).whenComplete((value, failure) -> {
+                (proxy, response) -> startAttempt(call, proxy).whenComplete((value, failure) -> {
+                    openAttempts--;
                     if (failure == null) {
                         response.onNext(value);
                         return;
@@ -58,6 +61,12 @@ final class RetriedChange<T> {
                     response.onError(failure);
                 }),
                 followsRename);
+    }
+
+    private CompletableFuture<T> startAttempt(
+            BiConsumer<ProxyConnection, StreamObserver<T>> call, ProxyConnection proxy) {
+        openAttempts++;
+        return UnaryCall.start(call, proxy);
     }
 
     /**

@@ -58,7 +58,7 @@ final class RetrySchedule {
     }
 
     /** Returns whether the series is so short that a failover may still be in progress. */
-    boolean isWithinFailover() {
+    private boolean isWithinFailover() {
         return !hasLasted(FAILOVER_TIME);
     }
 

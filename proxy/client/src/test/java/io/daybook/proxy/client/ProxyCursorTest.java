@@ -15,6 +15,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ class ProxyCursorTest {
     private final Map<Integer, StreamException> failuresByRequest = new ConcurrentHashMap<>();
     private volatile long leaseEpoch;
 
-    private final ScriptedProxy proxy = new ScriptedProxy(new CursorsGrpc.CursorsImplBase() {
+    private final CursorsGrpc.CursorsImplBase service = new CursorsGrpc.CursorsImplBase() {
         @Override
         public StreamObserver<CursorRequest> hold(StreamObserver<CursorResponse> client) {
             return new StreamObserver<>() {
@@ -64,7 +65,8 @@ class ProxyCursorTest {
                 }
             };
         }
-    });
+    };
+    private final ScriptedProxy proxy = new ScriptedProxy(service);
 
     @AfterEach
     void close() {
@@ -120,6 +122,56 @@ class ProxyCursorTest {
         StreamException lost = new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null);
         failuresByRequest.putAll(Map.of(2, lost, 3, lost, 5, new StreamException.CursorFenced("taken")));
         return open(CursorOptions.DEFAULT).commit(1);
+    }
+
+    @Test
+    void learnsOfTakeoverFromAnotherProxyWhenCommitFails() {
+        leaseEpoch = 9;
+        failuresByRequest.put(2, new StreamException.Unavailable(Outcome.UNKNOWN, "no metadata", null));
+        CursorsGrpc.CursorsImplBase fencing = new CursorsGrpc.CursorsImplBase() {
+            @Override
+            public StreamObserver<CursorRequest> hold(StreamObserver<CursorResponse> client) {
+                failuresByRequest.put(3, new StreamException.CursorFenced("taken"));
+                return service.hold(client);
+            }
+        };
+        try (ScriptedProxy other = new ScriptedProxy(fencing);
+                ScriptedProxy cutOff =
+                        new ScriptedProxy(service, ProxyClientConfig.DEFAULT, own -> List.of(own, other.address()))) {
+            StreamCalls stream = new StreamCalls(cutOff.pool(), new StreamId(7), "s");
+            StreamCursor cursor =
+                    cutOff.call(() -> new ProxyCursor(cutOff.pool(), stream, "billing", CursorOptions.DEFAULT).open());
+
+            assertThatThrownBy(() -> Awaiting.real(cursor.commit(1))).isInstanceOf(StreamException.CursorFenced.class);
+        }
+    }
+
+    @Test
+    void retriesCommitBeyondTailOnlySoonAfterFailover() {
+        leaseEpoch = 9;
+        StreamException beyond = new StreamException.OffsetBeyondTail(0, "not recovered yet");
+        failuresByRequest.putAll(Map.of(2, STOPPING, 5, beyond, 8, beyond));
+        StreamCursor cursor = open(CursorOptions.DEFAULT);
+        Awaiting.real(cursor.commit(1));
+
+        proxy.advanceClock(Duration.ofSeconds(20));
+        Awaiting.real(cursor.commit(2));
+
+        proxy.advanceClock(Duration.ofSeconds(20));
+        assertThatThrownBy(() -> Awaiting.real(cursor.commit(3))).isInstanceOf(StreamException.OffsetBeyondTail.class);
+    }
+
+    @Test
+    void treatsChangeAsInDoubtWhileAnAttemptIsOpen() {
+        RetriedChange<String> change = new RetriedChange<>(proxy.pool(), failure -> false);
+        proxy.call(() -> change.send((connection, response) -> response.onNext("applied")));
+        assertThat(change.inDoubt()).isFalse();
+
+        proxy.call(() -> {
+            change.send((silent, response) -> {});
+            return change.send((connection, response) -> response.onNext("already applied"));
+        });
+        assertThat(change.inDoubt()).isTrue();
     }
 
     @Test

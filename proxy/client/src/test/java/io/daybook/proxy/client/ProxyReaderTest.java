@@ -85,7 +85,10 @@ class ProxyReaderTest {
     @Test
     void retriesReadWhileNextProxySeesLowerTail() {
         scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null));
-        scriptRejection(new StreamException.OffsetBeyondTail(0, "not recovered yet"));
+        sessions.add(client -> {
+            proxy.advanceClock(Duration.ofSeconds(20));
+            client.onError(Failures.of(new StreamException.OffsetBeyondTail(0, "not recovered yet")));
+        });
 
         assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
     }

@@ -11,7 +11,6 @@ import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.stub.StreamObserver;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -23,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * writes. Runs on the event loop of the call.
  */
 final class CursorSession implements StreamObserver<CursorRequest> {
-    private static final Duration RESUME_GRACE = Duration.ofSeconds(5);
-
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ResponseQueue<CursorResponse> responses;
 
@@ -37,6 +34,9 @@ final class CursorSession implements StreamObserver<CursorRequest> {
 
     /** Whether a commit beyond the tail, or during an outage, has ended the call. The cursor is then kept for a while, so that its holder can resume. */
     private volatile boolean resumable;
+
+    /** Whether no commit has followed a resume. The client may have abandoned the call, and still need the cursor. */
+    private boolean resumeUnused;
 
     CursorSession(StreamObserver<CursorResponse> client) {
         this.responses =
@@ -67,6 +67,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         CursorOptions options = Requests.cursorOptions(request);
         long epoch = request.getResumeEpoch();
+        resumeUnused = epoch != 0;
         return CallResults.start(
                         call,
                         (service, caller) -> epoch == 0
@@ -81,8 +82,8 @@ final class CursorSession implements StreamObserver<CursorRequest> {
                 .setLeaseEpoch(held.leaseEpoch())
                 .build();
         call.onEnd(() -> {
-            if (resumable) {
-                held.releaseAfter(RESUME_GRACE);
+            if (resumable || resumeUnused) {
+                held.releaseUnlessResumed();
             } else {
                 held.close();
             }
@@ -116,6 +117,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         }
         long offset = Messages.unsigned("offset", request.getOffset());
         boolean rewind = request.getBack();
+        resumeUnused = false;
         return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
                 .whenComplete((stored, failure) -> {
                     Throwable cause = failure == null ? null : Futures.cause(failure);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /** The operations on cursors. See {@link StreamService} for what all operations have in common. */
 public final class CursorOperations {
@@ -107,8 +108,10 @@ public final class CursorOperations {
                 Action.CURSOR,
                 stream,
                 cleanup -> open(stream)
-                        .thenCompose(
-                                found -> releaseIfAbandoned(found.resumeCursor(cursor, options, leaseEpoch), cleanup)));
+                        .thenCompose(found -> releaseIfAbandoned(
+                                found.resumeCursor(cursor, options, leaseEpoch),
+                                cleanup,
+                                StreamCursor::releaseUnlessResumed)));
     }
 
     /**
@@ -151,14 +154,14 @@ public final class CursorOperations {
 
     private static CompletableFuture<StreamCursor> acquire(
             LogStream stream, String cursor, CursorOptions options, Cleanup cleanup) {
-        return releaseIfAbandoned(stream.openCursor(cursor, options), cleanup);
+        return releaseIfAbandoned(stream.openCursor(cursor, options), cleanup, StreamCursor::close);
     }
 
     private static CompletableFuture<StreamCursor> releaseIfAbandoned(
-            CompletableFuture<StreamCursor> acquired, Cleanup cleanup) {
+            CompletableFuture<StreamCursor> acquired, Cleanup cleanup, Consumer<StreamCursor> release) {
         cleanup.add(() -> {
             acquired.cancel(false);
-            acquired.thenAccept(StreamCursor::close);
+            acquired.thenAccept(release);
         });
         return acquired;
     }
