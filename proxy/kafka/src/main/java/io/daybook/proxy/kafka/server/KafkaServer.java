@@ -28,8 +28,8 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server for Kafka clients. The port is bound first, because the namespace publishes its address, and accepts
- * connections from {@link #serve} on.
+ * The server for Kafka clients. The port is bound first, because the namespace publishes its address. Until
+ * {@link #serve}, it closes each connection: a client that is connected waits, and does not look for another leader.
  *
  * <p>Connections have their own event loops, so that decompressing and converting records does not delay the loops that
  * talk to the bookies.
@@ -64,7 +64,6 @@ public final class KafkaServer implements KafkaPort {
         this.loops = NettyLoops.start("db-kafka", Runtime.getRuntime().availableProcessors(), SystemClock.INSTANCE);
         HostPort bind = new HostPort(config.bind().host(), config.kafka().port());
         ChannelFuture bound = loops.newServerBootstrap()
-                .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -110,7 +109,6 @@ public final class KafkaServer implements KafkaPort {
                         new DisconnectLog()),
                 new MetricsByLoop<>(
                         () -> new KafkaPortMetrics(components.namespace().metrics())));
-        listener.config().setAutoRead(true);
     }
 
     private SecurityProtocol protocol() {
@@ -121,7 +119,11 @@ public final class KafkaServer implements KafkaPort {
     }
 
     private void accept(Channel channel) {
-        Serving current = Objects.requireNonNull(serving, "a connection was accepted too early");
+        Serving current = serving;
+        if (current == null) {
+            channel.close();
+            return;
+        }
         ConnectionResources resources = current.resources();
         Loop loop = loops.loopOf(channel);
         KafkaPortMetrics metrics = current.metrics().of(loop);
