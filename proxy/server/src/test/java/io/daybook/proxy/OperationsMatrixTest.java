@@ -31,6 +31,7 @@ import io.daybook.proxy.proto.LastSequenceRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
 import io.daybook.proxy.proto.ListRequest;
 import io.daybook.proxy.proto.OwnedRequest;
+import io.daybook.proxy.proto.PingRequest;
 import io.daybook.proxy.proto.ProxiesGrpc;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.Record;
@@ -186,6 +187,7 @@ class OperationsMatrixTest {
         row(CursorsGrpc.getDeleteMethod(), Permission.CURSOR, cursor);
         row(CursorsGrpc.getHoldMethod(), Permission.CURSOR, cursor);
         row(ProxiesGrpc.getListMethod(), null, ListProxiesRequest.getDefaultInstance());
+        row(ProxiesGrpc.getPingMethod(), null, PingRequest.getDefaultInstance());
         rowEverywhere(ProxiesGrpc.getOwnedMethod(), Permission.DESCRIBE, OwnedRequest.getDefaultInstance());
         rowEverywhere(
                 ProxiesGrpc.getDrainMethod(),

@@ -34,6 +34,9 @@ final class FailureDetector {
     /** The longest backoff between the challenges of a proxy that responds to them, but not to pings. */
     private static final int BACKOFF_TICKS_MAX = 32;
 
+    /** A proxy that stops gracefully responds to a challenge or two, which is no reason for a warning. */
+    private static final int WARNING_BACKOFF_TICKS = 4;
+
     private final ProcessRegistry registry;
     private final OtherProxies proxies;
     private final String self;
@@ -220,7 +223,7 @@ final class FailureDetector {
                 evictions.increment();
                 LOG.warn("evicted the proxy at {}, which {} and did not respond to a challenge", address, reason);
             } else if (verdict == Verdict.ALIVE) {
-                if (backoffTicks == 0) {
+                if (backoffTicks == WARNING_BACKOFF_TICKS) {
                     LOG.warn(
                             "the proxy at {} {}, but has responded to a challenge and keeps its streams; if this lasts, check the network, TLS and tokens, and the bookies",
                             address,
