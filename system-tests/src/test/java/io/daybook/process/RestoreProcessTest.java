@@ -114,7 +114,8 @@ class RestoreProcessTest {
             assertContinues(survivor, "new", 0);
             assertThat(survivor.describe("new").segments().get(0).ledger()).isGreaterThanOrEqualTo(1L << 32);
         }
-        cluster("audit");
+        // The killed bookie has missed entries, which repair copies in the background.
+        Awaitility.await().pollInSameThread().atMost(WAIT_MAX).untilAsserted(() -> cluster("audit"));
         cluster("resume-gc", "--yes");
     }
 
