@@ -163,7 +163,8 @@ final class ConfigBuildersTest {
                                 new AdminSettings(bind, DIRECTORY, List.of()),
                                 new OriginConfig(List.of("logs.example"), List.of()),
                                 mib(64),
-                                KafkaPortConfig.at(9092))));
+                                KafkaPortConfig.at(9092),
+                                Duration.ofSeconds(7))));
     }
 
     @ParameterizedTest(name = "{0}")
