@@ -181,7 +181,8 @@ final class SimProxies {
                 return;
             }
             request.apply(proxy.service()).whenComplete(sim.checked((result, failure) -> {
-                if (reliable || random.below(30) > 0) {
+                // A killed process sends no response, although its closed loops fail the request.
+                if ((reliable || random.below(30) > 0) && proxy.equals(running.get(name))) {
                     sim.later(delayNanos(), () -> complete(response, result, failure));
                 }
             }));
