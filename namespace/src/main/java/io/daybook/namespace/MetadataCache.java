@@ -35,6 +35,9 @@ public interface MetadataCache {
     /** Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists. */
     LogStream stream(String name, StreamId id);
 
+    /** Describes a stream for a client that knows only its name. Also fails as {@link View#checkNameConfirmed} does. */
+    CompletableFuture<StreamInfo> describeConfirmed(StreamId id);
+
     /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
     CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
 
@@ -82,6 +85,9 @@ public interface MetadataCache {
 
         /** Opens a reader. A position that depends on the head or the tail refers to this moment. */
         CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options);
+
+        /** Throws Unavailable if a restore may have taken the name from another stream, to which a client's offset then belongs. */
+        void checkNameConfirmed();
 
         /** Finds the current state of the same stream, whatever its name is by now. */
         CompletableFuture<View> latest();

@@ -25,6 +25,8 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ContestedName;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -75,6 +77,7 @@ public final class Reconciliation {
     private final Map<Long, BatchHeader> samples = new HashMap<>();
     private final LedgerSet referenced = new LedgerSet();
     private final Findings findings = new Findings();
+    private final NameClaims claims = new NameClaims();
     private long streams;
 
     /** @param namespaces the paths of the namespaces to reconcile, in addition to all that a ledger names */
@@ -162,14 +165,28 @@ public final class Reconciliation {
                                         metadata == null ? loop.completed(null) : discard(each, metadata.version()))));
     }
 
+    /** Lets the streams that {@link #check} has reported as contested keep their names, and admits their clients. */
+    public Promise<Void> confirmNames() {
+        return Async.on(
+                loop,
+                () -> findings.count(LedgerOutcome.CONTESTED) == 0
+                        ? loop.<Void>completed(null)
+                        : forEachStream((layout, stream) -> ContestedName.isMarked(stream)
+                                ? change(layout, stream.id(), RestoreMutations.confirmName())
+                                : loop.completed(null)));
+    }
+
+    private Promise<Void> change(NamespaceLayout layout, StreamId id, Mutation mutation) {
+        return new StreamMetadataHandle(new StreamNodes(store, layout), id, loop)
+                .change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true)
+                .thenRun(() -> {});
+    }
+
     private Promise<Void> discard(Findings.Unreferenced ledger, int version) {
-        return new StreamMetadataHandle(
-                        new StreamNodes(store, ledger.namespace()), new StreamId(ledger.label().stream()), loop)
-                .change(
-                        upkeep.discard(ledger.label().ledger(), clock.latestMillis()),
-                        Deadline.after(clock, METADATA_TIMEOUT),
-                        () -> true)
-                .thenRun(() -> {})
+        return change(
+                        ledger.namespace(),
+                        new StreamId(ledger.label().stream()),
+                        upkeep.discard(ledger.label().ledger(), clock.latestMillis()))
                 .recoverWith(
                         StreamException.Deleted.class,
                         purged -> ledgers.delete(ledger.label().ledger(), version, loop)
@@ -209,6 +226,7 @@ public final class Reconciliation {
                 .thenCompose(context -> unreferencedLedgers(context.probe())
                         .thenCompose(ids -> identify(ids, context.probe()))
                         .thenCompose(done -> holdFurtherNamespaces(context))
+                        .thenCompose(done -> all ? contestNames(options) : loop.completed(null))
                         .thenCompose(done -> all ? endRollback(options) : loop.completed(null))
                         .thenCompose(done -> reconcileKnown(context, all))
                         .thenCompose(done -> Async.forEach(
@@ -230,6 +248,19 @@ public final class Reconciliation {
         return Async.forEach(loop, further, 1, path -> new InPlaceRestore(store, loop).hold(path));
     }
 
+    /** This precedes the release of any stream, because a repeated run finds only the ledgers that are still unlisted. */
+    private Promise<Void> contestNames(RestoreOptions options) {
+        return forEachStream((layout, stream) -> {
+                    claims.compare(layout, stream);
+                    return loop.completed(null);
+                })
+                .thenCompose(done -> options.dryRun() || !claims.hasContests()
+                        ? loop.completed(null)
+                        : forEachStream((layout, stream) -> claims.isContested(stream)
+                                ? change(layout, stream.id(), RestoreMutations.contestName(stream.name()))
+                                : loop.completed(null)));
+    }
+
     /** Admits the clients, which is safe only if all streams have been held since the rollback. */
     private Promise<Void> endRollback(RestoreOptions options) {
         RestoreReports state = new RestoreReports(store, store.cluster());
@@ -246,6 +277,16 @@ public final class Reconciliation {
         Reporter.Task task = reporter.begin("reconciling", "streams", streams);
         return forEachStream((layout, stream) -> {
                     task.step().run();
+                    if (ContestedName.isMarked(stream) || (context.options().dryRun() && claims.isContested(stream))) {
+                        findings.outcomes()
+                                .add(new LedgerOutcome(
+                                        "",
+                                        layout.root(),
+                                        stream.name(),
+                                        LedgerOutcome.CONTESTED,
+                                        0,
+                                        "its name had passed to another stream"));
+                    }
                     List<Label> labels = byStream.remove(stream.id().value());
                     if (labels != null
                             && StreamName.isRestored(stream.name())
@@ -447,6 +488,7 @@ public final class Reconciliation {
             Label label = LedgerRebuild.labelOf(ledger, batch);
             byStream.computeIfAbsent(label.stream(), stream -> new ArrayList<>())
                     .add(label);
+            claims.add(label);
             samples.put(label.stream(), batch.header());
             return loop.completed(null);
         }

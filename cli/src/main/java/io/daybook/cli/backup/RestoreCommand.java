@@ -261,6 +261,12 @@ public final class RestoreCommand extends ConnectedCommand {
                     "streams that are newer than the backup: %d; keep this report, which has their former names; rename those below _restored/ that you need, and delete the others%n",
                     renamed);
         }
+        long contested = findings.count(LedgerOutcome.CONTESTED);
+        if (contested > 0) {
+            System.err.printf(
+                    "streams whose names had passed to other streams: %d; they reject writers and readers until you rename or delete them%n",
+                    contested);
+        }
         if (held > 0) {
             System.err.println(
                     "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss");

@@ -1,6 +1,7 @@
 package io.daybook.cli.cluster;
 
 import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.base.seam.MetaException;
 import io.daybook.bookie.repair.UnassignedCopies;
@@ -69,10 +70,16 @@ final class ResumeGcCommand extends ConnectedCommand {
                         "ZooKeeper was started from older files, so streams may lack their newest records; run 'daybook cluster restore --in-place --yes' first");
             }
             verifyStreams(findings);
+            findings.outcomes().stream()
+                    .filter(row -> row.outcome().equals(LedgerOutcome.CONTESTED))
+                    .forEach(row -> System.err.printf(
+                            "stream %s will accept clients, although %s; unless you want that, rename or delete it first%n",
+                            row.stream(), row.reason()));
             long copies =
                     reports.stream().mapToLong(report -> report.value().count()).sum();
             if (confirm.proceed("resume garbage collection and delete %d ledger copies".formatted(copies))) {
                 reconciliation.discardUnreferenced().join();
+                reconciliation.confirmNames().join();
                 resume(connection, reports);
                 System.err.println("garbage collection is resumed");
             }

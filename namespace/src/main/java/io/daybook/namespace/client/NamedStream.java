@@ -475,7 +475,7 @@ record NamedStream(
                 cursor.getLeaseMs());
     }
 
-    private static StreamInfo info(Tail tail) {
+    static StreamInfo info(Tail tail) {
         StreamMetadata metadata = tail.metadata();
         List<StreamInfo.Segment> segments = new ArrayList<>();
         for (SegmentInfo segment : metadata.segments()) {

@@ -14,8 +14,10 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.reader.StreamCache;
 import io.daybook.stream.reader.StreamCache.Snapshot;
@@ -100,6 +102,14 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         return handle(name, id);
     }
 
+    @Override
+    public CompletableFuture<StreamInfo> describeConfirmed(StreamId id) {
+        return snapshot(id).thenApply(snapshot -> {
+            ContestedName.checkConfirmed(snapshot.tail().metadata());
+            return NamedStream.info(snapshot.tail());
+        });
+    }
+
     private NamedStream handle(String name, StreamId id) {
         return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), reads);
     }
@@ -121,6 +131,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         @Override
         public CompletableFuture<View> latest() {
             return snapshot(stream.id()).thenApply(next -> new SnapshotView(stream, next));
+        }
+
+        @Override
+        public void checkNameConfirmed() {
+            ContestedName.checkConfirmed(snapshot.tail().metadata());
         }
 
         @Override

@@ -16,6 +16,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -200,8 +201,8 @@ public final class StreamDirectory {
     }
 
     private Promise<Void> moveName(NameGuard guard, StreamName name, StreamName next, Versioned<StreamMetadata> found) {
-        List<Op> all = new ArrayList<>(
-                streams.writeOps(NameWithdrawal.unmarked(found.value().named(next.value())), found.version()));
+        List<Op> all = new ArrayList<>(streams.writeOps(
+                ContestedName.unmarked(NameWithdrawal.unmarked(found.value().named(next.value()))), found.version()));
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
         all.add(streams.createNameOp(next, found.value().id()));
         return guard.writeAndRaise(all)

@@ -113,7 +113,9 @@ final class RestoreTool {
         return withReconciliation(reconciliation -> {
             Findings findings = world.await(reconciliation.run(options));
             findings.outcomes().forEach(row -> LOG.info("{}", row));
-            world.await(reconciliation.finish());
+            if (!options.dryRun()) {
+                world.await(reconciliation.finish());
+            }
             return findings;
         });
     }
@@ -129,6 +131,7 @@ final class RestoreTool {
         withReconciliation(reconciliation -> {
             Findings findings = world.await(reconciliation.check());
             world.await(reconciliation.discardUnreferenced());
+            world.await(reconciliation.confirmNames());
             RestoreReports reports = new RestoreReports(node.metaStore(), cluster.layout());
             List<Versioned<RestoreReport>> reviewed = world.await(reports.list(loop));
             if (reviewed != null) {

@@ -27,9 +27,16 @@ import io.daybook.ledger.metadata.WriteOutcome;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.service.PageQuery;
+import io.daybook.proxy.service.ReadOperations;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.service.TopicOperations;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
@@ -40,6 +47,7 @@ import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
@@ -959,6 +967,127 @@ class RestoreTest {
         world.await(namespace.rename(StreamName.ofRestored(id).value(), "s"));
         resumeCollection();
         assertThat(world.await(topics.create(producer, "t")).partitions()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BACKUP", "IN_PLACE"})
+    void servesNoClientUnderANameThatHadPassedToAnotherStream(Source source) {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 10);
+        Runnable loss = backUp(source);
+        world.await(namespace.rename("s", "old"));
+        StreamId newer = world.await(namespace.create("s", PLAIN)).id();
+        writeSegment(0, 20);
+        loss.run();
+
+        assertThat(contested(tool.reconcile(RestoreOptions.immediate(true)))).containsExactly("s");
+        assertThat(contested(reconcile())).containsExactly("s");
+        assertThat(contested(reconcile())).as("a repeated restore").containsExactly("s");
+        world.runFor(Duration.ofSeconds(10));
+        for (CompletableFuture<?> refused : List.of(
+                namespace.openWriter("s"),
+                namespace.openReader("s"),
+                namespace.openReader("s", StartPosition.offset(15)),
+                readAtProxy(StreamRef.named("s"), 5))) {
+            assertThatThrownBy(() -> world.await(refused))
+                    .isInstanceOf(StreamException.Unavailable.class)
+                    .hasMessageContaining("rename or delete it");
+        }
+
+        world.await(namespace.rename("s", "old"));
+        world.await(namespace.rename(StreamName.ofRestored(newer).value(), "s"));
+        world.await(namespace.openWriter("old"));
+        writeSegment(20, 21);
+        checkRecords(0, 21);
+    }
+
+    @Test
+    void readsAHeldStreamAtAnOffsetOnlyByItsId() {
+        StreamId id = world.await(namespace.create("s", PLAIN)).id();
+        writeSegment(0, 10);
+        backUp(Source.BACKUP).run();
+        startClients();
+        world.runFor(Duration.ofSeconds(10));
+
+        assertThat(world.await(readAtProxy(StreamRef.of("s", id), 5)).records()).isNotEmpty();
+        assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), 5)))
+                .isInstanceOf(StreamException.Unavailable.class);
+
+        assertThat(contested(reconcile())).isEmpty();
+        assertThat(world.await(readAtProxy(StreamRef.named("s"), 5)).records()).isNotEmpty();
+    }
+
+    @Test
+    void contestsANameThatARunningWriterHasTakenUntilGarbageCollectionResumes() {
+        world.await(namespace.create("s", PLAIN));
+        world.await(namespace.create("next", PLAIN));
+        writeSegment(0, 10);
+        StreamWriter writer = world.await(namespace.openWriter("next"));
+        append(writer, 0, 1);
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.rename("s", "old"));
+        world.await(namespace.rename("next", "s"));
+        append(writer, 1, 2);
+        loss.run();
+
+        assertThat(contested(reconcile())).containsExactly("s");
+
+        resumeCollection();
+        writeSegment(10, 11);
+        checkRecords(0, 11);
+    }
+
+    @Test
+    void contestsNoNameThatHasReturnedToItsStream() {
+        world.await(namespace.create("s", PLAIN));
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.rename("s", "old"));
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 1);
+        world.await(namespace.rename("s", "other"));
+        world.await(namespace.rename("old", "s"));
+        writeSegment(0, 5);
+        loss.run();
+
+        assertThat(contested(reconcile())).isEmpty();
+        checkRecords(0, 5);
+    }
+
+    @Test
+    void contestsAllPartitionsOfATopicThatWasCreatedAgain() {
+        StreamId id = world.await(namespace.topics().create("s", 3, new TopicConfig(PLAIN, TopicConfig.Cleanup.DELETE)))
+                .id();
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.topics().delete("s", id));
+        world.await(namespace.topics().create("s", 2, new TopicConfig(PLAIN, TopicConfig.Cleanup.DELETE)));
+        append(world.await(namespace.openWriter("s/1")), 0, 1);
+        loss.run();
+
+        assertThat(contested(reconcile())).containsExactlyInAnyOrder("s", "s/1", "s/2");
+
+        world.runFor(Duration.ofSeconds(10));
+        ReadOperations reads = cluster.proxies().get(0).service().reads();
+        assertThatThrownBy(() -> world.await(reads.describe(reads.stream(StreamRef.of("s", id)))))
+                .isInstanceOf(StreamException.Unavailable.class);
+        world.await(namespace.topics().delete("s", id));
+        assertThat(world.await(namespace.list("s"))).isEmpty();
+    }
+
+    private static List<String> contested(Findings findings) {
+        return findings.outcomes().stream()
+                .filter(row -> row.outcome().equals(LedgerOutcome.CONTESTED))
+                .map(LedgerOutcome::stream)
+                .toList();
+    }
+
+    private CompletableFuture<Page> readAtProxy(StreamRef stream, long offset) {
+        StreamService service = cluster.proxies().get(0).service();
+        return service.reads()
+                .read(
+                        Caller.unrestricted("reader"),
+                        stream,
+                        new PageQuery(StartPosition.offset(offset), ReaderOptions.DEFAULT, 1, Duration.ZERO, 0),
+                        new ResponseMemory(service.memory().responses().newReservation(), record -> 0));
     }
 
     /** Saves the metadata. The result stops all clients, loses the metadata, and puts the saved state in its place. */

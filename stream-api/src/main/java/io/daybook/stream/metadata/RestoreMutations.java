@@ -187,6 +187,24 @@ public final class RestoreMutations {
                 : OptionalLong.empty();
     }
 
+    /** Marks the name of a held stream as {@linkplain ContestedName contested}, unless the stream has been renamed. */
+    public static Mutation contestName(String name) {
+        return new Restoring(
+                "contest-name",
+                RestoreMutations::isHeld,
+                current -> ContestedName.isMarked(current) || !current.name().equals(name),
+                ContestedName::marked);
+    }
+
+    /** Lets a stream keep its contested name. */
+    public static Mutation confirmName() {
+        return new Restoring(
+                "confirm-name",
+                ContestedName::isMarked,
+                current -> !ContestedName.isMarked(current),
+                ContestedName::unmarked);
+    }
+
     /** Turns the last segments of a held stream, which are fenced and have no known records, into garbage. */
     public static Mutation dropEmpty(List<SegmentInfo> last, long garbageNotBefore) {
         return new Restoring(

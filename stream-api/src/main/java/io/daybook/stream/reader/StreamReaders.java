@@ -19,6 +19,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -167,7 +168,25 @@ public final class StreamReaders {
             LedgerOpener ledgers,
             Supplier<Promise<StreamMetadata>> metadata,
             Supplier<CompletableFuture<Tail>> tail,
-            Predicate<StreamMetadata> isCurrent) {}
+            Predicate<StreamMetadata> isCurrent) {
+
+        /** Returns a source that fails for a contested name, before a position can be rejected as outside the stream. */
+        Source unlessContested() {
+            return new Source(
+                    stream,
+                    handle,
+                    ledgers,
+                    () -> metadata.get().thenApply(found -> {
+                        ContestedName.check(found);
+                        return found;
+                    }),
+                    () -> tail.get().thenApply(found -> {
+                        ContestedName.check(found.metadata());
+                        return found;
+                    }),
+                    isCurrent);
+        }
+    }
 
     private Source fromStore(StreamId stream, Loop loop) {
         StreamMetadataHandle handle = new StreamMetadataHandle(store, stream, loop);
@@ -186,8 +205,8 @@ public final class StreamReaders {
         Promise<StreamReader> opened = loop.promise();
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
-        loop.execute(() ->
-                Futures.whenDone(resolveOffset(source, start, skipsTruncated, loop), loop, (position, failure) -> {
+        loop.execute(() -> Futures.whenDone(
+                resolveOffset(source.unlessContested(), start, skipsTruncated, loop), loop, (position, failure) -> {
                     if (position == null) {
                         complete(opened, null, failure);
                         return;

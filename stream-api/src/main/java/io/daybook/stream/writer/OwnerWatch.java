@@ -34,6 +34,7 @@ final class OwnerWatch {
     private final MetaStore.Watch watch;
 
     private RollLimits limits;
+    private String name;
     private long head;
     // The result of the read that found the head, while the writer's own metadata may lack that head.
     private @Nullable StreamMetadata truncated;
@@ -65,6 +66,7 @@ final class OwnerWatch {
         this.onNewConfig = onNewConfig;
         this.onTruncated = onTruncated;
         this.limits = RollLimits.of(stream.config(), env.settings().readGrace());
+        this.name = stream.name();
         this.head = stream.head();
         this.reads = new PeriodicTask(
                 env.loop(),
@@ -84,6 +86,11 @@ final class OwnerWatch {
     /** See {@link OwnerLease.Listener#isUnchanged}. */
     boolean isUnchanged() {
         return confirmedEpoch > 0 && confirmedEpoch == env.metadataStore().eventEpoch();
+    }
+
+    /** Returns the last known name of the stream. A direct writer continues after a rename. */
+    String name() {
+        return name;
     }
 
     /** Returns a lower bound of the stream's head. */
@@ -135,6 +142,7 @@ final class OwnerWatch {
         if (reads.isClosed()) {
             return;
         }
+        name = stream.name();
         onRead.accept(stream);
         if (reads.isClosed()) {
             return;

@@ -14,6 +14,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnerMutations;
@@ -281,6 +282,9 @@ final class SegmentAcquisition {
 
     private static @Nullable StreamException refusal(StreamMetadata metadata) {
         StreamException ended = OwnerMutations.endedRefusal(metadata);
+        if (ContestedName.isMarked(metadata)) {
+            return ContestedName.refusal(metadata);
+        }
         if (ended == null && RestoreMutations.isHeld(metadata)) {
             return new StreamException.Unavailable(
                     StreamException.Outcome.NOT_APPLIED,

@@ -296,7 +296,7 @@ final class SegmentChain implements OwnerLease.Listener {
         env.metrics().segments.increment();
         segmentConfig = next.config();
         state = State.WRITING;
-        segment.sendStart(watch.head());
+        segment.sendStart(watch.name(), watch.head());
         List<PendingBatch> resend = batchesToResend;
         batchesToResend = List.of();
         resend.forEach(segment::resend);

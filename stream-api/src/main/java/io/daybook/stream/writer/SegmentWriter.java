@@ -166,7 +166,7 @@ final class SegmentWriter {
     }
 
     /** Sends the start marker, which is the first entry of every segment. */
-    void sendStart(long head) {
+    void sendStart(String name, long head) {
         sendControl(
                 new ControlRecord.SegmentStart(
                         env.stream().value(),
@@ -174,7 +174,7 @@ final class SegmentWriter {
                         env.mutations().epoch(),
                         from,
                         env.producers().snapshot(List.of()),
-                        SegmentOrigins.of(env.namespace(), env.name(), head, env.config()),
+                        SegmentOrigins.of(env.namespace(), name, head, env.config()),
                         ReplacementLabel.getDefaultInstance()),
                 from);
     }

@@ -10,6 +10,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -103,6 +104,11 @@ public final class ReadOperations {
         return positionCheck.isBeyondTail(stream, offset);
     }
 
+    /** Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable until a restore has confirmed that name. */
+    public CompletableFuture<StreamInfo> describe(LogStream stream) {
+        return metadata.describeConfirmed(stream.id());
+    }
+
     /** Returns a follower of a {@link #stream} at an offset that is known to be valid. The adapter closes it. */
     public StreamReader follow(LogStream stream, long offset, ReaderOptions options, ResponseMemory memory) {
         return serving.tails().follow(stream, offset, options, memory);
@@ -146,7 +152,12 @@ public final class ReadOperations {
 
     private <T> CompletableFuture<T> startAt(
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
-        return view(stream).thenCompose(view -> positionCheck.run(view, from, read));
+        return view(stream).thenCompose(view -> {
+            if (stream.id().isEmpty() && from.kind() == StartPosition.Kind.OFFSET) {
+                view.checkNameConfirmed();
+            }
+            return positionCheck.run(view, from, read);
+        });
     }
 
     private CompletableFuture<View> view(StreamRef stream) {

@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.ReadOperations;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.WriteOperations;
 import io.daybook.proxy.wire.Redirects;
@@ -27,6 +28,7 @@ final class LatestOffsets {
     // A shared query has no single client. Each caller has checked its client's permissions.
     private static final Caller PORT = Caller.unrestricted("kafka-offsets");
 
+    private final ReadOperations reads;
     private final WriteOperations writes;
     // For each stream with a query in flight, the callers that wait for the next query.
     private final Map<StreamId, List<CompletableFuture<Latest>>> waiting = new HashMap<>();
@@ -38,7 +40,8 @@ final class LatestOffsets {
      */
     record Latest(long offset, boolean certain) {}
 
-    LatestOffsets(WriteOperations writes) {
+    LatestOffsets(ReadOperations reads, WriteOperations writes) {
+        this.reads = reads;
         this.writes = writes;
     }
 
@@ -56,7 +59,7 @@ final class LatestOffsets {
     }
 
     private void query(LogStream stream, List<CompletableFuture<Latest>> callers) {
-        stream.describe().thenCompose(this::confirm).whenComplete((latest, failure) -> {
+        reads.describe(stream).thenCompose(this::confirm).whenComplete((latest, failure) -> {
             for (CompletableFuture<Latest> caller : callers) {
                 if (failure == null) {
                     caller.complete(latest);

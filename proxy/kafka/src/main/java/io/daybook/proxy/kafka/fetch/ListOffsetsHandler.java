@@ -94,7 +94,7 @@ final class ListOffsetsHandler implements ApiHandler {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
         if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
-            return stream.describe().thenApply(info -> Found.withoutTime(info.head()));
+            return streams.describe(stream).thenApply(info -> Found.withoutTime(info.head()));
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             return latest.find(stream).thenApply(end -> Found.withoutTime(end.offset()));

@@ -127,7 +127,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // ---- locating the position
 
     private void locate(long sinceNanos) {
-        whenDone(stream.describe(), info -> {
+        whenDone(components.reads().describe(stream), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
             if (buffer.position() < head) {

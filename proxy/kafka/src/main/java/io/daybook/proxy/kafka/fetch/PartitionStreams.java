@@ -8,6 +8,7 @@ import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.ReadOperations;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.TopicPartition;
@@ -46,6 +47,11 @@ final class PartitionStreams {
             throw new UnknownTopicOrPartitionException("topic %s has no partition %d".formatted(topic.name(), index));
         }
         return reads.stream(partition.stream());
+    }
+
+    /** See {@link ReadOperations#describe}. */
+    CompletableFuture<StreamInfo> describe(LogStream stream) {
+        return reads.describe(stream);
     }
 
     /**

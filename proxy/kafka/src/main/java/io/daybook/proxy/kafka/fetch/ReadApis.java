@@ -15,7 +15,7 @@ public final class ReadApis {
     public static void register(
             ApiRegistry apis, TopicCatalog catalog, StreamService service, ProxyComponents components) {
         PartitionStreams streams = new PartitionStreams(catalog, service.reads());
-        LatestOffsets latest = new LatestOffsets(service.writes());
+        LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
         FetchComponents shared = new FetchComponents(

@@ -1,0 +1,65 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes the mark of a restored stream whose name had passed to another stream after the backup. The clients of that name would
+ * append to the wrong stream, and would skip records of the right one. The stream therefore rejects new writers and readers until it is renamed, or
+ * garbage collection is resumed.
+ *
+ * @hidden
+ */
+@Internal
+public final class ContestedName {
+    private ContestedName() {}
+
+    public static boolean isMarked(StreamMetadata stream) {
+        return stream.stored().hasContestedName()
+                && stream.stored().getContestedName().equals(stream.name())
+                && stream.state() != StreamMetadata.LifeState.DELETING;
+    }
+
+    public static StreamMetadata marked(StreamMetadata stream) {
+        return stream.with(next -> next.stored =
+                next.stored.toBuilder().setContestedName(stream.name()).build());
+    }
+
+    public static StreamMetadata unmarked(StreamMetadata stream) {
+        return stream.with(next ->
+                next.stored = next.stored.toBuilder().clearContestedName().build());
+    }
+
+    /** Returns the failure for a new writer or reader, or null if the stream is not marked. */
+    public static @Nullable StreamException refusal(StreamMetadata stream) {
+        return isMarked(stream)
+                ? new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "stream %s was restored from a backup, but its name had passed to another stream since; rename or delete it, or keep it with 'daybook cluster resume-gc'"
+                                .formatted(stream.name()),
+                        null)
+                : null;
+    }
+
+    /** Throws Unavailable if the stream is marked. */
+    public static void check(StreamMetadata stream) {
+        StreamException refusal = refusal(stream);
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    /** Throws Unavailable if the stream is marked, or its reconciliation may still mark it. */
+    public static void checkConfirmed(StreamMetadata stream) {
+        check(stream);
+        if (RestoreMutations.isHeld(stream)) {
+            throw new StreamException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "stream %s was restored from a backup, and its name may have passed to another stream since; retry after 'daybook cluster restore' has reconciled it, or send its id or a position token"
+                            .formatted(stream.name()),
+                    null);
+        }
+    }
+}
