@@ -34,6 +34,9 @@ final class RestoreDetector {
     /** An id that is further ahead of the generator may have been chosen by an application, so it proves no rollback. */
     private static final long IDS_PER_HEARTBEAT_MAX = 10_000;
 
+    /** Covers the interval of an idle bookie and an election, but not the time that it takes to restore ZooKeeper's files. */
+    private static final Duration INTERRUPTION_MIN = Duration.ofSeconds(15);
+
     private final Identity identity;
     private final Identity.Context context;
     private final Heartbeats heartbeats;
@@ -66,6 +69,11 @@ final class RestoreDetector {
      */
     private long previousHighestLedgerId = Long.MAX_VALUE;
 
+    /** When the last stored heartbeat was built. */
+    private long lastHeartbeatNanos;
+
+    private long uninterruptedSinceNanos;
+
     private record Connection(long id, long firstUsedNanos) {}
 
     RestoreDetector(
@@ -83,6 +91,8 @@ final class RestoreDetector {
         this.survey = survey;
         this.guard = guard;
         this.loop = context.loop();
+        this.lastHeartbeatNanos = loop.clock().nanos();
+        this.uninterruptedSinceNanos = lastHeartbeatNanos;
     }
 
     /**
@@ -221,13 +231,24 @@ final class RestoreDetector {
                 // Count the ids that handleRestore() skipped as used. After another restore, the id generator then
                 // advances past them again.
                 Math.max(Math.max(guard.highestLedger(), firstFreeId), before == null ? -1 : before.highestLedger()));
+        long now = loop.clock().nanos();
+        if (handlingRestore || now - lastHeartbeatNanos >= INTERRUPTION_MIN.toNanos()) {
+            uninterruptedSinceNanos = now;
+        }
         return heartbeats
-                .write(identity.bookie(), next, connectionAge(), stored, loop)
+                .write(
+                        identity.bookie(),
+                        next,
+                        connectionAge(),
+                        Duration.ofNanos(now - uninterruptedSinceNanos),
+                        stored,
+                        loop)
                 .thenApply(node -> {
                     lastWrittenNode = node;
                     if (node != null) {
                         previousHighestLedgerId = before == null ? -1 : before.highestLedger();
                         lastHeartbeat = next;
+                        lastHeartbeatNanos = now;
                         guard.noteLedger(next.highestLedger());
                     }
                     return node != null;

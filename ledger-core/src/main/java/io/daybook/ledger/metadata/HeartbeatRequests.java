@@ -66,14 +66,36 @@ public final class HeartbeatRequests {
         return send(
                         bookie -> earlierReleases ? bookie.takesOrders() : takesRequests(bookie),
                         CHECK_WAIT_MAX,
-                        round -> round.isComplete() || round.silent().isEmpty(),
+                        Round::isChecked,
+                        loop)
+                .thenCompose(round -> resultOf(round, loop));
+    }
+
+    /**
+     * Waits for the bookies of this release, but leaves out one of them after an election, because it may have failed together with ZooKeeper's leader.
+     * The others then show that a rollback can have lost only seconds. One of them would know of it if it had lost a ledger with an ack quorum of two.
+     *
+     * @param onIncomplete called if a bookie is left out
+     */
+    Promise<Boolean> awaitCheckByMost(Runnable onIncomplete, Loop loop) {
+        return send(
+                        HeartbeatRequests::takesRequests,
+                        CHECK_WAIT_MAX,
+                        round -> round.isChecked() || (round.uninterrupted && round.lacksOnlyOneOfSeveral()),
                         loop)
                 .thenCompose(round -> {
-                    if (round.isSlow() && !round.silent().isEmpty()) {
-                        onTimeout(round);
+                    if (!round.isChecked()) {
+                        onIncomplete.run();
                     }
-                    return round.responded.isEmpty() ? isCheckedWithoutResponse(loop) : loop.completed(true);
+                    return resultOf(round, loop);
                 });
+    }
+
+    private Promise<Boolean> resultOf(Round round, Loop loop) {
+        if (round.isSlow() && !round.silent().isEmpty()) {
+            onTimeout(round);
+        }
+        return round.responded.isEmpty() ? isCheckedWithoutResponse(loop) : loop.completed(true);
     }
 
     private static void onTimeout(Round round) {
@@ -164,6 +186,9 @@ public final class HeartbeatRequests {
         /** When the oldest connection on which a bookie has responded is {@link #CHECK_WAIT_MAX} old. */
         private @Nullable Deadline settled;
 
+        /** Whether a bookie has responded whose heartbeats have been uninterrupted for {@link #CHECK_WAIT_MAX}. */
+        private boolean uninterrupted;
+
         Round(Deadline deadline, Predicate<Round> isDone, Loop loop) {
             this.deadline = deadline;
             this.slow = Deadline.after(loop.clock(), REQUEST_INTERVAL.multipliedBy(2));
@@ -191,6 +216,10 @@ public final class HeartbeatRequests {
         /** Any single bookie may be the only one that knows of a rollback, so a majority is not enough. */
         boolean isComplete() {
             return awaited.isEmpty() || (settled != null && settled.expired(loop.clock()));
+        }
+
+        boolean isChecked() {
+            return isComplete() || silent().isEmpty();
         }
 
         /** A round that an old connection has ended quickly leaves out healthy bookies too, which is no reason for a warning. */
@@ -253,6 +282,7 @@ public final class HeartbeatRequests {
                     awaited.remove(each);
                     responded.add(each.bookie);
                     noteConnection(heartbeats.connected(id, node));
+                    uninterrupted |= heartbeats.uninterrupted(id, node).compareTo(CHECK_WAIT_MAX) >= 0;
                     return loop.completed(null);
                 }
                 return overdue

@@ -24,6 +24,7 @@ public final class Heartbeats {
     private static final String SEQUENCE = "sequence";
     private static final String HIGHEST_LEDGER = "highest-ledger";
     private static final String CONNECTED_MS = "connected-ms";
+    private static final String UNINTERRUPTED_MS = "uninterrupted-ms";
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -65,9 +66,15 @@ public final class Heartbeats {
      * node was changed, created or deleted by another process.
      *
      * @param connected a lower bound of the age of the bookie's connection to the store
+     * @param uninterrupted for how long the bookie's heartbeats have been only seconds apart
      */
     public Promise<@Nullable Versioned<Heartbeat>> write(
-            BookieId bookie, Heartbeat next, Duration connected, @Nullable Versioned<Heartbeat> last, Loop loop) {
+            BookieId bookie,
+            Heartbeat next,
+            Duration connected,
+            Duration uninterrupted,
+            @Nullable Versioned<Heartbeat> last,
+            Loop loop) {
         byte[] data = NodeFields.encode(Map.of(
                 LINEAGE,
                 next.lineage(),
@@ -76,7 +83,9 @@ public final class Heartbeats {
                 HIGHEST_LEDGER,
                 next.highestLedger(),
                 CONNECTED_MS,
-                connected.toMillis()));
+                connected.toMillis(),
+                UNINTERRUPTED_MS,
+                uninterrupted.toMillis()));
         Promise<WriteOutcome> write = last != null
                 ? writes.cas(path(bookie), data, last.version(), loop)
                 : writes.createWithParents(path(bookie), data, loop);
@@ -103,9 +112,18 @@ public final class Heartbeats {
 
     /** Returns for how long the writer of a heartbeat had been connected, or zero if its release does not record that. */
     Duration connected(BookieId bookie, MetaStore.Node heartbeat) {
+        return duration(bookie, heartbeat, CONNECTED_MS);
+    }
+
+    /** Returns for how long a bookie's heartbeats have been only seconds apart, or zero if its release does not record that. */
+    Duration uninterrupted(BookieId bookie, MetaStore.Node heartbeat) {
+        return duration(bookie, heartbeat, UNINTERRUPTED_MS);
+    }
+
+    private Duration duration(BookieId bookie, MetaStore.Node heartbeat, String field) {
         Map<String, String> fields = NodeFields.parse(heartbeat.data());
-        return fields != null && fields.containsKey(CONNECTED_MS)
-                ? Duration.ofMillis(NodeFields.number(path(bookie), fields, CONNECTED_MS))
+        return fields != null && fields.containsKey(field)
+                ? Duration.ofMillis(NodeFields.number(path(bookie), fields, field))
                 : Duration.ZERO;
     }
 

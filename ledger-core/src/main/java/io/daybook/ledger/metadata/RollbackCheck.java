@@ -15,9 +15,13 @@ final class RollbackCheck {
     private final MetaStore store;
     private final HeartbeatRequests requests;
     private final RestoreReports reports;
+    private final ConnectionCheck mostBookies = new ConnectionCheck();
     private final ConnectionCheck currentBookies = new ConnectionCheck();
     private final ConnectionCheck allBookies = new ConnectionCheck();
     private final List<MetaStore.Watch> watches;
+
+    /** The connection on which {@link #isPending} has left out a bookie. */
+    private volatile long incompleteConnection = -1;
 
     /** @param outdated called when the result of an earlier check may no longer hold */
     RollbackCheck(MetaStore store, ClusterLayout cluster, Runnable outdated, Loop loop) {
@@ -31,12 +35,29 @@ final class RollbackCheck {
     /** Completes with whether a rollback is pending. Every request waits for this, so it does not wait for bookies of earlier releases. */
     Promise<Boolean> isPending(Loop loop) {
         long connection = store.connectionId();
-        return currentBookies
-                .result(connection, () -> requests.awaitCheck(false, loop), loop)
+        return mostBookies
+                .result(
+                        connection,
+                        () -> requests.awaitCheckByMost(() -> incompleteConnection = store.connectionId(), loop),
+                        loop)
                 .thenCompose(checked -> reports.rollback(loop))
                 .thenCompose(rollback -> store.connectionId() == connection
                         ? loop.completed(rollback != Rollback.NONE)
                         : isPending(loop));
+    }
+
+    boolean isIncomplete() {
+        return incompleteConnection == store.connectionId();
+    }
+
+    /** Waits for the bookie that {@link #isPending} has left out, and completes with whether no rollback is pending. */
+    Promise<Boolean> complete(Loop loop) {
+        return currentBookies.result(
+                store.connectionId(),
+                () -> requests.awaitCheck(false, loop)
+                        .thenCompose(checked -> reports.rollback(loop))
+                        .thenApply(rollback -> rollback == Rollback.NONE),
+                loop);
     }
 
     /** Completes with whether any bookie has checked the metadata since the connection was established. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -129,6 +130,17 @@ public final class SameClusterStore implements MetaStore {
     public Promise<Boolean> isCheckedByBookies(Loop loop) {
         RollbackCheck check = rollbackCheck;
         return check == null ? loop.completed(true) : loop.adopt(send(verified -> check.isChecked(loop), loop));
+    }
+
+    /**
+     * Runs a request that concerns data with a single copy. Other requests proceed after an election although one bookie has not checked for a {@link Rollback} yet.
+     */
+    public <T extends @Nullable Object> Promise<T> afterEveryBookie(Supplier<Promise<T>> request, Loop loop) {
+        RollbackCheck check = rollbackCheck;
+        return check == null || !check.isIncomplete()
+                ? request.get()
+                : loop.adopt(check.complete(loop)
+                        .thenCompose(current -> current ? request.get() : loop.<T>failed(rolledBack())));
     }
 
     /** Returns whether the last check has found the instance id of a different cluster. */

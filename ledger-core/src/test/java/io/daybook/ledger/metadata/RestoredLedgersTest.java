@@ -75,8 +75,8 @@ final class RestoredLedgersTest {
         BookieId bookie = new BookieId("b1");
         Heartbeats heartbeats = new Heartbeats(node.metaStore(), cluster);
         world.await(node.metaStore().ensure("/ledgers/available/b1", loop));
-        var inBackup =
-                world.await(heartbeats.write(bookie, new Heartbeats.Heartbeat(1, 1, -1), Duration.ZERO, null, loop));
+        var inBackup = world.await(
+                heartbeats.write(bookie, new Heartbeats.Heartbeat(1, 1, -1), Duration.ZERO, Duration.ZERO, null, loop));
         LedgerIdGenerator survivor = generator();
         SimMetadata.Backup backup = world.metadata().backup();
         long lost = next(generator());
@@ -85,7 +85,8 @@ final class RestoredLedgersTest {
         Promise<LedgerId> drawn = survivor.next(loop);
         world.runFor(Duration.ofSeconds(1));
         world.await(generator().advancePast(lost, loop));
-        world.await(heartbeats.write(bookie, new Heartbeats.Heartbeat(1, 3, lost), Duration.ZERO, inBackup, loop));
+        world.await(heartbeats.write(
+                bookie, new Heartbeats.Heartbeat(1, 3, lost), Duration.ZERO, Duration.ZERO, inBackup, loop));
 
         assertThat(world.await(drawn).value()).isGreaterThan(lost);
     }

@@ -9,6 +9,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException;
@@ -104,6 +105,13 @@ public final class StreamNodes implements StreamMetadataStore {
 
     /** Writes the metadata if it has {@code expectedVersion}, and applies {@code others} in the same transaction. */
     public Promise<Versioned<StreamMetadata>> replace(
+            StreamMetadata next, int expectedVersion, List<Op> others, Loop loop) {
+        return next.config().replication().ackQuorum() == 1 && store instanceof SameClusterStore bound
+                ? bound.afterEveryBookie(() -> write(next, expectedVersion, others, loop), loop)
+                : write(next, expectedVersion, others, loop);
+    }
+
+    private Promise<Versioned<StreamMetadata>> write(
             StreamMetadata next, int expectedVersion, List<Op> others, Loop loop) {
         Written written;
         try {

@@ -148,10 +148,25 @@ class RollbackTest {
     }
 
     @Test
+    void continuesAfterAnElectionWithoutTheBookieOfTheLostHost() {
+        world.runFor(Duration.ofMinutes(2));
+        world.metadata().outage(true);
+        cluster.bookies().get(0).node().pause(Duration.ofMinutes(1));
+        world.runFor(Duration.ofSeconds(4));
+        world.metadata().outage(false);
+
+        CompletableFuture<AppendResult> appended =
+                namespace.openWriter("s").thenCompose(writer -> writer.append(LogRecord.of("5")));
+        world.runFor(world.metadata().sessionTimeout().dividedBy(2));
+
+        assertThat(appended).isCompletedWithValueMatching(result -> result.firstOffset() == 5);
+    }
+
+    @Test
     void connectsAfterAnOutageOnceACrashedBookieHasLostItsRegistration() {
         world.runFor(Duration.ofMinutes(2));
         world.metadata().outage(true);
-        world.runFor(Duration.ofSeconds(4));
+        world.runFor(Duration.ofSeconds(15));
         cluster.bookies().get(0).node().kill();
         world.metadata().outage(false);
 
