@@ -1,6 +1,7 @@
 package io.daybook.backup.reconcile;
 
 import io.daybook.backup.reconcile.LedgerRebuild.Label;
+import io.daybook.ledger.LedgerId;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
@@ -9,9 +10,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.TopicMetadata;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BinaryOperator;
 
 /**
@@ -21,8 +20,11 @@ import java.util.function.BinaryOperator;
  * <p>Thread safety: confined to one loop.
  */
 final class NameClaims {
+    private static final BinaryOperator<LedgerId> NEWER = BinaryOperator.maxBy(Comparator.naturalOrder());
+
     private final Map<Name, Label> newest = new HashMap<>();
-    private final Set<StreamId> contestedTopics = new HashSet<>();
+    private final Map<StreamId, LedgerId> claimByTopic = new HashMap<>();
+    private final Map<StreamId, LedgerId> ownLedgerByTopic = new HashMap<>();
 
     private record Name(String namespace, String name) {}
 
@@ -37,25 +39,28 @@ final class NameClaims {
     /** Compares a restored stream with the ledgers, which must all have been added. */
     void compare(NamespaceLayout layout, StreamMetadata stream) {
         Label claim = newest.get(new Name(layout.root(), stream.name()));
-        if (claim != null
-                && RestoreMutations.isHeld(stream)
-                && stream.state() != StreamMetadata.LifeState.DELETING
-                && !SystemStreams.isSystemName(stream.name())
-                && claim.stream() != stream.id().value()
-                && stream.segments().stream()
-                        .allMatch(segment -> segment.ledger().compareTo(claim.ledger()) < 0)) {
-            contestedTopics.add(TopicMetadata.topicId(stream));
+        StreamId topic = TopicMetadata.topicId(stream);
+        stream.segments().forEach(segment -> ownLedgerByTopic.merge(topic, segment.ledger(), NEWER));
+        if (claim != null && mayBeContested(stream)) {
+            (claim.stream() == stream.id().value() ? ownLedgerByTopic : claimByTopic)
+                    .merge(topic, claim.ledger(), NEWER);
         }
     }
 
     boolean hasContests() {
-        return !contestedTopics.isEmpty();
+        return !claimByTopic.isEmpty();
+    }
+
+    private static boolean mayBeContested(StreamMetadata stream) {
+        return RestoreMutations.isHeld(stream)
+                && stream.state() != StreamMetadata.LifeState.DELETING
+                && !SystemStreams.isSystemName(stream.name());
     }
 
     /** The partitions of a topic lose their names together, even if only one partition of the next topic has records. */
     boolean isContested(StreamMetadata stream) {
-        return RestoreMutations.isHeld(stream)
-                && stream.state() != StreamMetadata.LifeState.DELETING
-                && contestedTopics.contains(TopicMetadata.topicId(stream));
+        LedgerId claim = claimByTopic.get(TopicMetadata.topicId(stream));
+        LedgerId own = ownLedgerByTopic.get(TopicMetadata.topicId(stream));
+        return mayBeContested(stream) && claim != null && (own == null || own.compareTo(claim) < 0);
     }
 }

@@ -250,15 +250,30 @@ public final class Reconciliation {
 
     /** This precedes the release of any stream, because a repeated run finds only the ledgers that are still unlisted. */
     private Promise<Void> contestNames(RestoreOptions options) {
-        return forEachStream((layout, stream) -> {
+        return Async.forEach(loop, List.copyOf(byStream.values()), PARALLELISM, this::addClaims)
+                .thenCompose(done -> forEachStream((layout, stream) -> {
                     claims.compare(layout, stream);
                     return loop.completed(null);
-                })
+                }))
                 .thenCompose(done -> options.dryRun() || !claims.hasContests()
                         ? loop.completed(null)
                         : forEachStream((layout, stream) -> claims.isContested(stream)
                                 ? change(layout, stream.id(), RestoreMutations.contestName(stream.name()))
                                 : loop.completed(null)));
+    }
+
+    /** A stream that was deleted before the backup cannot have taken a name since. */
+    private Promise<Void> addClaims(List<Label> labels) {
+        String namespace = NewerStreams.origin(labels).getNamespace();
+        return namespace.isEmpty()
+                ? loop.completed(null)
+                : store.getLinearizable(
+                                new NamespaceLayout(namespace).trash(new StreamId(labels.get(0).stream())), loop)
+                        .thenAccept(trash -> {
+                            if (trash == null) {
+                                labels.forEach(claims::add);
+                            }
+                        });
     }
 
     /** Admits the clients, which is safe only if all streams have been held since the rollback. */
@@ -488,7 +503,7 @@ public final class Reconciliation {
             Label label = LedgerRebuild.labelOf(ledger, batch);
             byStream.computeIfAbsent(label.stream(), stream -> new ArrayList<>())
                     .add(label);
-            claims.add(label);
+
             samples.put(label.stream(), batch.header());
             return loop.completed(null);
         }

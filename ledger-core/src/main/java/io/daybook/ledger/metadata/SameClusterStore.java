@@ -137,10 +137,24 @@ public final class SameClusterStore implements MetaStore {
      */
     public <T extends @Nullable Object> Promise<T> afterEveryBookie(Supplier<Promise<T>> request, Loop loop) {
         RollbackCheck check = rollbackCheck;
-        return check == null || !check.isIncomplete()
-                ? request.get()
-                : loop.adopt(check.complete(loop)
-                        .thenCompose(current -> current ? request.get() : loop.<T>failed(rolledBack())));
+        if (check == null) {
+            return request.get();
+        }
+        return loop.adopt(send(
+                verified -> {
+                    long connection = store.connectionId();
+                    return !check.isIncomplete()
+                            ? request.get()
+                            : check.complete(loop).thenCompose(current -> {
+                                if (!current) {
+                                    throw rolledBack();
+                                }
+                                return connection == store.connectionId()
+                                        ? request.get()
+                                        : afterEveryBookie(request, loop);
+                            });
+                },
+                loop));
     }
 
     /** Returns whether the last check has found the instance id of a different cluster. */

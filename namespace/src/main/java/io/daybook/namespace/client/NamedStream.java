@@ -11,6 +11,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.NameRelease;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
@@ -30,6 +31,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -312,6 +314,10 @@ record NamedStream(
 
     /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
+        // A proxy checks the name once per request, and then reopens its readers at their offsets.
+        if (cache == null && start.kind() == StartPosition.Kind.OFFSET && !SystemStreams.isSystemName(name)) {
+            return components.readers().openConfirmed(id, start, options).thenApply(lifecycle::trackReader);
+        }
         CompletableFuture<StreamReader> opened = needsNamespace(start)
                 ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
                         .thenCompose(offset -> openResolved(StartPosition.offset(offset), options))
@@ -353,6 +359,7 @@ record NamedStream(
         return directory()
                 .metadata(id)
                 .thenCompose(metadata -> Async.on(streamLoop, () -> {
+                    ContestedName.check(metadata);
                     Supplier<CompletableFuture<Long>> start =
                             () -> options.start().kind() == StartPosition.Kind.HEAD
                                     ? streamLoop.completed(metadata.head())

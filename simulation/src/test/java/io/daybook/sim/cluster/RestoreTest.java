@@ -988,6 +988,7 @@ class RestoreTest {
                 namespace.openWriter("s"),
                 namespace.openReader("s"),
                 namespace.openReader("s", StartPosition.offset(15)),
+                namespace.openCursor("s", "c", CursorOptions.DEFAULT),
                 readAtProxy(StreamRef.named("s"), 5))) {
             assertThatThrownBy(() -> world.await(refused))
                     .isInstanceOf(StreamException.Unavailable.class)
@@ -1002,14 +1003,22 @@ class RestoreTest {
     }
 
     @Test
-    void readsAHeldStreamAtAnOffsetOnlyByItsId() {
+    void readsAHeldStreamFromATokenButNotFromAnOffset() {
         StreamId id = world.await(namespace.create("s", PLAIN)).id();
         writeSegment(0, 10);
         backUp(Source.BACKUP).run();
         startClients();
         world.runFor(Duration.ofSeconds(10));
 
-        assertThat(world.await(readAtProxy(StreamRef.of("s", id), 5)).records()).isNotEmpty();
+        StreamReader fromHead = world.await(namespace.openReader("s"));
+        world.await(fromHead.next(1, 1, UNTIL_DELETED));
+        assertThat(world.await(namespace.openReader("s", StartPosition.token(fromHead.position())))
+                        .offset())
+                .isOne();
+        assertThatThrownBy(() -> world.await(namespace.openReader("s", StartPosition.offset(5))))
+                .isInstanceOf(StreamException.Unavailable.class);
+        assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.of("s", id), 5)))
+                .isInstanceOf(StreamException.Unavailable.class);
         assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), 5)))
                 .isInstanceOf(StreamException.Unavailable.class);
 
@@ -1026,8 +1035,15 @@ class RestoreTest {
         append(writer, 0, 1);
         Runnable loss = backUp(Source.BACKUP);
         world.await(namespace.rename("s", "old"));
-        world.await(namespace.rename("next", "s"));
-        append(writer, 1, 2);
+        CompletableFuture<Void> renamed = world.await(cluster.connect(cluster.newNode("operator")))
+                .namespace()
+                .rename("next", "s");
+        int tail = 1;
+        while (!renamed.isDone()) {
+            append(writer, tail, ++tail);
+        }
+        world.runFor(Duration.ofSeconds(1));
+        append(writer, tail, tail + 1);
         loss.run();
 
         assertThat(contested(reconcile())).containsExactly("s");

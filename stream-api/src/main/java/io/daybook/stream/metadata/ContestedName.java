@@ -57,7 +57,7 @@ public final class ContestedName {
         if (RestoreMutations.isHeld(stream)) {
             throw new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "stream %s was restored from a backup, and its name may have passed to another stream since; retry after 'daybook cluster restore' has reconciled it, or send its id or a position token"
+                    "stream %s was restored from a backup, and its name may have passed to another stream since; retry after 'daybook cluster restore' has reconciled it, or read from the head or a position token"
                             .formatted(stream.name()),
                     null);
         }

@@ -27,6 +27,7 @@ import io.daybook.stream.reader.TailQuery.Tail;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -139,6 +140,12 @@ public final class StreamReaders {
         return open(fromStore(stream, loop), start, options, loop);
     }
 
+    /** Opens a reader at a position that may belong to another stream of the same name. Also fails as {@link ContestedName#checkConfirmed} does. */
+    public Promise<StreamReader> openConfirmed(StreamId stream, StartPosition start, ReaderOptions options) {
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
+        return open(fromStore(stream, loop).checkedBy(ContestedName::checkConfirmed), start, options, loop);
+    }
+
     /** Opens a reader of a cached stream, whose state was {@code snapshot} a moment ago. Must be called on the stream's loop. */
     Promise<StreamReader> open(CachedStream cached, Tail snapshot, StartPosition start, ReaderOptions options) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(cached.id().value()));
@@ -170,18 +177,18 @@ public final class StreamReaders {
             Supplier<CompletableFuture<Tail>> tail,
             Predicate<StreamMetadata> isCurrent) {
 
-        /** Returns a source that fails for a contested name, before a position can be rejected as outside the stream. */
-        Source unlessContested() {
+        /** Returns a source whose metadata is checked before a position can be rejected as outside the stream. */
+        Source checkedBy(Consumer<StreamMetadata> check) {
             return new Source(
                     stream,
                     handle,
                     ledgers,
                     () -> metadata.get().thenApply(found -> {
-                        ContestedName.check(found);
+                        check.accept(found);
                         return found;
                     }),
                     () -> tail.get().thenApply(found -> {
-                        ContestedName.check(found.metadata());
+                        check.accept(found.metadata());
                         return found;
                     }),
                     isCurrent);
@@ -206,7 +213,9 @@ public final class StreamReaders {
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
         loop.execute(() -> Futures.whenDone(
-                resolveOffset(source.unlessContested(), start, skipsTruncated, loop), loop, (position, failure) -> {
+                resolveOffset(source.checkedBy(ContestedName::check), start, skipsTruncated, loop),
+                loop,
+                (position, failure) -> {
                     if (position == null) {
                         complete(opened, null, failure);
                         return;

@@ -142,6 +142,7 @@ final class OwnerWatch {
         if (reads.isClosed()) {
             return;
         }
+        boolean renamed = !stream.name().equals(name);
         name = stream.name();
         onRead.accept(stream);
         if (reads.isClosed()) {
@@ -156,7 +157,7 @@ final class OwnerWatch {
                     Deadline.nanos(env.settings().readGrace()));
             truncationTimer = env.loop().schedule(delayNanos, () -> onTruncated.accept(head));
         }
-        if (!stream.config().equals(env.config())) {
+        if (renamed || !stream.config().equals(env.config())) {
             env.latestConfig().set(stream.config());
             limits = RollLimits.of(stream.config(), env.settings().readGrace());
             onNewConfig.run();

@@ -94,6 +94,8 @@ final class SegmentChain implements OwnerLease.Listener {
 
     // The configuration with which the ledger of the current segment was created.
     private StreamConfig segmentConfig;
+    // The name in the start marker of the current segment. A restore learns of a rename only from such a marker.
+    private String segmentName;
     // The state of the stream after the last batch that was sent.
     private TailState sent;
     // Whether the writer will send no more batches.
@@ -148,6 +150,7 @@ final class SegmentChain implements OwnerLease.Listener {
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
         this.segmentConfig = env.config();
+        this.segmentName = metadata.name();
         // A repair has its own timeout, which names the cause, so this one must be longer.
         Duration stallTimeout = env.settings().repairGiveUp().multipliedBy(2);
         this.stalls = new StallTimer(
@@ -295,8 +298,9 @@ final class SegmentChain implements OwnerLease.Listener {
         current = segment;
         env.metrics().segments.increment();
         segmentConfig = next.config();
+        segmentName = watch.name();
         state = State.WRITING;
-        segment.sendStart(watch.name(), watch.head());
+        segment.sendStart(segmentName, watch.head());
         List<PendingBatch> resend = batchesToResend;
         batchesToResend = List.of();
         resend.forEach(segment::resend);
@@ -478,11 +482,12 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Requires a roll if a setting has changed that is fixed for each ledger, and returns true in that case. */
+    /** Requires a roll if the name has changed, or a setting that is fixed for each ledger, and returns true in that case. */
     private boolean requireRollIfOutdated(SegmentWriter segment) {
         StreamConfig latest = env.config();
         boolean outdated = !latest.replication().equals(segmentConfig.replication())
-                || latest.digestType() != segmentConfig.digestType();
+                || latest.digestType() != segmentConfig.digestType()
+                || !watch.name().equals(segmentName);
         if (outdated) {
             segment.requireRoll();
         }

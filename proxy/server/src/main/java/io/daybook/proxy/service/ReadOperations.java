@@ -142,7 +142,12 @@ public final class ReadOperations {
                 caller,
                 Action.TAIL,
                 stream,
-                cleanup -> committedTail(view(stream).thenApply(View::stream)));
+                cleanup -> committedTail(view(stream).thenApply(view -> {
+                    if (stream.id().isEmpty()) {
+                        view.checkNameConfirmed();
+                    }
+                    return view.stream();
+                })));
     }
 
     static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
@@ -153,7 +158,9 @@ public final class ReadOperations {
     private <T> CompletableFuture<T> startAt(
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return view(stream).thenCompose(view -> {
-            if (stream.id().isEmpty() && from.kind() == StartPosition.Kind.OFFSET) {
+            // A client may have just looked the id up, so only a token ties an offset to its stream.
+            if (from.kind() == StartPosition.Kind.OFFSET
+                    || (stream.id().isEmpty() && from.kind() == StartPosition.Kind.TAIL)) {
                 view.checkNameConfirmed();
             }
             return positionCheck.run(view, from, read);
