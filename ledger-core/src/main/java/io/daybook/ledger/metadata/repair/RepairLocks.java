@@ -17,6 +17,7 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.ledger.metadata.WriteOutcome;
 import io.daybook.ledger.metadata.proto.RepairerRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,7 +99,10 @@ public final class RepairLocks {
                                 ? loop.<Void>completed(null)
                                 : new ConditionalWrites(store)
                                         .delete(path, node.version(), loop)
-                                        .thenAccept(deleted -> {})));
+                                        // A restore in place rejects the writes in flight, but ends no session.
+                                        .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
+                                                ? release(lock, loop)
+                                                : loop.<Void>completed(null))));
     }
 
     private static boolean holds(Lock lock, MetaStore.@Nullable Node node) {

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Fragment;
@@ -16,12 +19,14 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.NewLedger;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,6 +75,28 @@ final class RepairLocksTest {
         // Releasing a lock that another bookie now holds has no effect.
         world.await(ours.release(lock, loop));
         assertThat(world.await(ours.take(ledger.id(), loop))).isNull();
+    }
+
+    /** A restore in place creates the instance id again, while the sessions continue. */
+    @Test
+    void releasesLockDuringARestoreInPlace() {
+        RepairLocks locks = new RepairLocks(new SameClusterStore(firstNode.metaStore(), URI, layout, loop), layout, B1);
+        String id = layout.root() + "/INSTANCEID";
+        List<Op> restore = List.of(
+                new Op.Delete(id, MetaStore.ANY_VERSION),
+                new Op.Create(
+                        id, Objects.requireNonNull(world.metadata().node(id)).data(), MetaStore.Mode.PERSISTENT));
+        for (int i = 0; i < 100; i++) {
+            world.runFor(Duration.ofSeconds(1));
+            world.await(locks.incarnations(List.of(B1), loop));
+            RepairLocks.Lock lock = world.await(locks.take(ledger.id(), loop));
+
+            Promise<Void> restored = other.metaStore().multi(restore, other.loop("main"));
+            world.await(locks.release(lock, loop));
+            world.await(restored);
+
+            assertThat(world.metadata().children(RepairLocks.directory(layout))).isEmpty();
+        }
     }
 
     @Test
