@@ -98,7 +98,7 @@ final class LedgerRepair {
     }
 
     private static RepairOutcome blocked(Throwable failure) {
-        return new RepairOutcome.Blocked(String.valueOf(Futures.cause(failure).getMessage()));
+        return new RepairOutcome.Blocked(String.valueOf(Futures.cause(failure).getMessage()), null);
     }
 
     private static Promise<Void> release(Context context, RepairLocks.Lock lock) {
@@ -183,7 +183,7 @@ final class LedgerRepair {
             return loop.completed(new RepairOutcome.Done());
         }
         if (client.closed()) {
-            return loop.completed(new RepairOutcome.Blocked("the bookie that runs the repair is stopping"));
+            return loop.completed(new RepairOutcome.Blocked("the bookie that runs the repair is stopping", null));
         }
         RepairPlan.Step step = RepairPlan.next(
                 current.value(), request, fragments.progress(), fragments.bookies(), isWriterInactive(current));
@@ -214,7 +214,7 @@ final class LedgerRepair {
                     new RepairOutcome.Open(mark.version(), current.version(), lastEntry, wait.thenTakeOver()));
         }
         if (step instanceof RepairPlan.Blocked blocked) {
-            return keepMark(blocked.reason(), new RepairOutcome.Blocked(blocked.reason()));
+            return keepMark(blocked.reason(), new RepairOutcome.Blocked(blocked.reason(), mark.version()));
         }
         return forgetHints(current.value()).thenApply(done -> new RepairOutcome.Done());
     }

@@ -1,5 +1,7 @@
 package io.daybook.bookie.repair;
 
+import org.jspecify.annotations.Nullable;
+
 /** The result of one attempt to repair a marked ledger. */
 sealed interface RepairOutcome {
 
@@ -25,6 +27,10 @@ sealed interface RepairOutcome {
      */
     record Open(int markVersion, int metadataVersion, long lastEntry, boolean inGracePeriod) implements RepairOutcome {}
 
-    /** The attempt failed, and is repeated after a backoff. */
-    record Blocked(String reason) implements RepairOutcome {}
+    /**
+     * The attempt failed, and is repeated after a backoff.
+     *
+     * @param markVersion the version of the mark whose work is not possible now, or null if the attempt was aborted
+     */
+    record Blocked(String reason, @Nullable Integer markVersion) implements RepairOutcome {}
 }

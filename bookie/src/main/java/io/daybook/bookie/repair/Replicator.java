@@ -16,6 +16,7 @@ import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.ledger.session.ClientLoop;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -48,10 +49,7 @@ final class Replicator {
     /** The poll interval while marks exist. Their ledgers may be in backoff, or locked by other bookies. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
-    /**
-     * The poll interval after two polls in a row found no work. The parent nodes of the marks have been removed by then,
-     * so the watch reports the next mark.
-     */
+    /** The poll interval while a watch is certain to report new work. */
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(1);
 
     /** After this time the rest of a batch is dropped, because other ledgers may have become more urgent. */
@@ -65,6 +63,10 @@ final class Replicator {
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+    /** The maximum number of blocked ledgers whose marks one poll reads, so that a large backlog adds little load. */
+    private static final int MAX_MARK_CHECKS = 16;
+
+    private final MetaStore store;
     private final RepairMarks marks;
     private final LedgerRepair.Context context;
     private final RepairSettings settings;
@@ -74,6 +76,8 @@ final class Replicator {
     private final PeriodicTask polls;
     private final List<MetaStore.Watch> watches;
     private final Map<LedgerId, NextAttempt> nextAttempts = new TreeMap<>();
+    // The mark versions on which repairs are blocked. The least recently checked one is first.
+    private final Map<LedgerId, Integer> blockedMarks = new LinkedHashMap<>();
     private final Set<LedgerId> active = new TreeSet<>();
     private final LoggedReasons loggedReasons = new LoggedReasons();
     private volatile RepairProgress progress = RepairProgress.NONE;
@@ -81,8 +85,11 @@ final class Replicator {
     /** A promise that is completed while fewer than {@link #MAX_REPAIRS} repairs are running, and pending otherwise. */
     private Promise<Void> capacity;
 
-    /** The number of consecutive polls that found no marks, or found repair switched off. */
-    private int emptyPolls;
+    /** Whether the last poll found repair switched off, or found neither a mark nor a parent node of one. */
+    private boolean idle;
+
+    /** The {@link MetaStore#generation} in which the directories for repair are known to exist. A new store has 0. */
+    private long preparedGeneration;
 
     /**
      * The earliest time for the next attempt to repair a ledger.
@@ -95,6 +102,7 @@ final class Replicator {
     Replicator(RepairAccess access, BookieId bookie, RepairConfig config, Entropy entropy, RepairMetrics metrics) {
         ClientLoop client = access.clientLoop();
         this.loop = client.loop();
+        this.store = access.store();
         this.metrics = metrics;
         this.order = new MarkOrder(client, entropy);
         this.marks = new RepairMarks(access.store(), access.store().cluster());
@@ -109,9 +117,9 @@ final class Replicator {
                 metrics.damaged::increment);
         this.capacity = loop.completed(null);
         this.polls = new PeriodicTask(
-                loop, "the repair of ledgers", () -> emptyPolls > 1 ? IDLE_POLL_INTERVAL : POLL_INTERVAL, this::poll);
+                loop, "the repair of ledgers", () -> idle ? IDLE_POLL_INTERVAL : POLL_INTERVAL, this::poll);
         this.watches = List.of(
-                marks.watch(this::onMarksChanged, loop),
+                marks.watch(polls::trigger, loop),
                 settings.watch(polls::trigger, loop),
                 access.registry().watch(this::onMembership, loop));
         polls.trigger();
@@ -128,15 +136,6 @@ final class Replicator {
         watches.forEach(MetaStore.Watch::close);
     }
 
-    /**
-     * Triggers a poll, and returns to the short poll interval. The watch fires when a mark's parent nodes are created,
-     * so this poll may run before the mark itself exists.
-     */
-    private void onMarksChanged() {
-        emptyPolls = 0;
-        polls.trigger();
-    }
-
     /** Cancels the backoffs of blocked repairs, because the bookie that they need may be available now. */
     private void onMembership() {
         nextAttempts.values().removeIf(next -> next.open() == null);
@@ -146,17 +145,55 @@ final class Replicator {
     }
 
     private Promise<Void> poll() {
+        idle = false;
         return settings.isEnabled(loop)
-                .thenCompose(on -> marks.list(loop).thenCompose(marked -> {
-                    metrics.marked.set(marked.size());
-                    emptyPolls = marked.isEmpty() || !on ? emptyPolls + 1 : 0;
-                    return on ? order.next(dueLedgers(marked)) : loop.completed(List.<LedgerId>of());
-                }))
+                .thenCompose(on -> prepareIfRestored()
+                        .thenCompose(done -> listMarks())
+                        .thenCompose(marked -> {
+                            metrics.marked.set(marked.size());
+                            idle |= !on;
+                            return on
+                                    ? checkBlockedMarks().thenCompose(done -> order.next(dueLedgers(marked)))
+                                    : loop.completed(List.<LedgerId>of());
+                        }))
                 .exceptionally(failure -> {
                     LOG.debug("cannot list the under-replicated ledgers, will retry: {}", failure.getMessage());
                     return List.of();
                 })
                 .thenCompose(this::startBatch);
+    }
+
+    /** Metadata from before the first start of auto-recovery lacks the directories of the locks and the election. */
+    private Promise<Void> prepareIfRestored() {
+        long generation = store.generation();
+        return generation == preparedGeneration
+                ? loop.completed(null)
+                : marks.prepare(loop).thenRun(() -> preparedGeneration = generation);
+    }
+
+    private Promise<List<LedgerId>> listMarks() {
+        return marks.hasDirectories(loop).thenCompose(found -> {
+            idle = !found;
+            return found ? marks.list(loop) : loop.completed(List.<LedgerId>of());
+        });
+    }
+
+    /** Cancels the backoffs of blocked repairs whose marks have changed, because the new work may be possible. */
+    private Promise<Void> checkBlockedMarks() {
+        blockedMarks.keySet().retainAll(nextAttempts.keySet());
+        List<LedgerId> ledgers =
+                blockedMarks.keySet().stream().limit(MAX_MARK_CHECKS).toList();
+        return Async.forEach(
+                loop,
+                ledgers,
+                MAX_MARK_CHECKS,
+                ledger -> marks.version(ledger, loop).thenAccept(version -> {
+                    if (version.equals(blockedMarks.remove(ledger))) {
+                        blockedMarks.put(ledger, version);
+                    } else {
+                        nextAttempts.remove(ledger);
+                    }
+                }));
     }
 
     private List<LedgerId> dueLedgers(List<LedgerId> marked) {
@@ -184,6 +221,7 @@ final class Replicator {
     /** Starts a repair, and completes as soon as another one may be started. */
     private Promise<Void> startRepair(LedgerId ledger) {
         active.add(ledger);
+        blockedMarks.remove(ledger);
         if (active.size() == MAX_REPAIRS) {
             capacity = loop.promise();
         }
@@ -217,6 +255,10 @@ final class Replicator {
             backOff(ledger, open.inGracePeriod() || scheduled != null ? WRITER_GRACE_NANOS : MIN_BACKOFF_NANOS, open);
         } else if (outcome instanceof RepairOutcome.Blocked blocked) {
             onBlocked(ledger, scheduled, blocked.reason());
+            Integer markVersion = blocked.markVersion();
+            if (markVersion != null) {
+                blockedMarks.put(ledger, markVersion);
+            }
         } else if (outcome instanceof RepairOutcome.Unmarked && scheduled == null) {
             backOff(ledger, MIN_BACKOFF_NANOS, null);
         } else if (outcome instanceof RepairOutcome.Unmarked) {

@@ -2,8 +2,11 @@ package io.daybook.sim.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.metadata.repair.RepairReason;
 import io.netty.util.ResourceLeakDetector;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,6 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how soon, and in which order, repair workers process the marks of under-replicated ledgers. */
 final class RepairMarkDiscoveryTest {
+    private static final Duration ONE_POLL = Duration.ofSeconds(11);
+
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
@@ -41,6 +46,66 @@ final class RepairMarkDiscoveryTest {
         cluster.world.runFor(Duration.ofSeconds(1));
         cluster.mark(List.of(ledger), "b1");
         cluster.world.runFor(Duration.ofSeconds(25));
+
+        assertThat(cluster.marked()).isEmpty();
+    }
+
+    /** A crash or a backup can leave parent nodes behind. A mark below them triggers no watch. */
+    @Test
+    void findsMarkSoonBelowAnEmptyParentNode() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        cluster.repair(Duration.ofDays(1));
+        cluster.world.runFor(Duration.ofMinutes(5));
+        String directory = ClientNode.CLUSTER.root() + "/underreplication/ledgers/0000";
+        cluster.world.await(cluster.world.node("admin").metaStore().ensure(directory, cluster.loop));
+        cluster.world.runFor(ONE_POLL);
+
+        cluster.mark(List.of(ledger), "b1");
+        cluster.world.runFor(ONE_POLL);
+
+        assertThat(cluster.marked()).isEmpty();
+    }
+
+    /** The end of a repair triggers polls too, which can all run before the next mark exists. */
+    @Test
+    void findsMarkSoonThatIsCreatedWhileTheLastOneIsRemoved() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        cluster.repair(Duration.ofDays(1));
+        String directory = ClientNode.CLUSTER.root() + "/underreplication/ledgers/0000";
+        cluster.mark(List.of(ledger), "b1");
+        for (int i = 0; cluster.world.metadata().node(directory) != null; i++) {
+            assertThat(i).isLessThan(200_000);
+            cluster.world.runFor(Duration.ofNanos(100_000));
+        }
+        cluster.world.await(cluster.world.node("admin").metaStore().ensure(directory, cluster.loop));
+        cluster.world.runFor(Duration.ofMillis(100));
+
+        cluster.mark(List.of(ledger), "b1");
+        cluster.world.runFor(ONE_POLL);
+
+        assertThat(cluster.marked()).isEmpty();
+    }
+
+    /** A restore corrects the ensembles of a ledger, and then renews its mark. */
+    @Test
+    void endsTheBackoffOfABlockedRepairWhenItsMarkIsRenewed() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        Fragment actual = cluster.metadata(ledger).lastFragment();
+        List<BookieId> outdated = new ArrayList<>(actual.bookies());
+        outdated.set(0, new BookieId("removed"));
+        cluster.setFragments(ledger, List.of(new Fragment(0, outdated)));
+        cluster.repair(Duration.ofDays(1));
+        cluster.world.await(cluster.marks.add(ledger, outdated, RepairReason.INCOMPLETE, 0, cluster.loop));
+        cluster.world.runFor(Duration.ofMinutes(12));
+        cluster.setFragments(ledger, List.of(actual));
+        cluster.world.runFor(Duration.ofMinutes(1));
+        assertThat(cluster.mark(ledger).obstacle()).contains("removed");
+
+        cluster.world.await(cluster.marks.renew(ledger, actual.bookies(), RepairReason.INCOMPLETE, 0, cluster.loop));
+        cluster.world.runFor(ONE_POLL);
 
         assertThat(cluster.marked()).isEmpty();
     }

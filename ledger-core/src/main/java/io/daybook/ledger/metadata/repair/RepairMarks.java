@@ -114,6 +114,12 @@ public final class RepairMarks {
                                 : reasons.read(ledger, loop).thenApply(note -> mark(ledger, path, node, note))));
     }
 
+    /** Reads the version of the mark of {@code ledger}, which may be stale. Completes with -1 if there is no mark. */
+    public Promise<Integer> version(LedgerId ledger, Loop loop) {
+        return Async.on(
+                loop, () -> store.get(paths.mark(ledger), loop).thenApply(node -> node == null ? -1 : node.version()));
+    }
+
     private static RepairMark mark(LedgerId ledger, String path, Node node, byte @Nullable [] note) {
         SortedMap<BookieId, Set<RepairReason>> known = note == null ? new TreeMap<>() : RepairNoteFormat.decode(note);
         MarkRecord.Builder record = decode(path, node.data());
@@ -164,6 +170,18 @@ public final class RepairMarks {
                                 .toList()));
     }
 
+    /**
+     * Reads whether any directory of marks exists. If none does, there is no mark, and {@link #watch} reports the next
+     * one. A directory can be empty: its mark is about to be created, or a crash or a restore has left it behind.
+     */
+    public Promise<Boolean> hasDirectories(Loop loop) {
+        return Async.on(
+                loop,
+                () -> store.getLinearizable(paths.marks(), loop)
+                        .thenCompose(root -> store.children(paths.marks(), loop))
+                        .thenApply(names -> names != null && names.stream().anyMatch(RepairPaths::isDirectory)));
+    }
+
     /** Lists the innermost directories below the one for the id prefix {@code digits}, as hexadecimal ledger ids. */
     private Promise<List<String>> listDirectories(String digits, Loop loop) {
         return store.children(paths.directory(digits), loop).thenCompose(names -> {
@@ -186,8 +204,8 @@ public final class RepairMarks {
     }
 
     /**
-     * Calls {@code changed} soon after the first mark is created or the last one is removed. Changes of other marks may
-     * or may not cause a call.
+     * Calls {@code changed} soon after the first directory of marks is created or the last one is removed. The mark
+     * itself may not exist yet. Other changes may or may not cause a call.
      */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(paths.marks(), changed, loop);
