@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *       replacement is available. Moves to CLOSING when a close was requested and no entry is pending, or after too
  *       many ensemble changes. Moves to DEAD when the ledger is fenced, too few bookies remain, or the writer is
  *       abandoned.
- *   <li>{@link Mode#CHANGING}: entries are sent, but none is confirmed (R43). Moves to RUN when the new ensemble is
+ *   <li>{@link Mode#CHANGING}: entries are sent, but none is confirmed (R43) until the change is overdue (R46k).
+ *       Moves to RUN when the new ensemble is
  *       committed or the change is postponed, and to DEAD if another client has taken over the ledger.
  *   <li>{@link Mode#CLOSING}: nothing is sent or confirmed. Moves to DEAD when the ledger is closed, by this writer or
  *       by another client.
@@ -66,6 +67,9 @@ public final class AppendProtocol<T> {
     private @Nullable WriterFailure forcedCloseReason;
     // Whether a bookie has ever responded BUSY. Until then, an ack need not access the backoff state.
     private boolean everBusy;
+    // In CHANGING, the slots that are being replaced as a bit mask, and whether the others may confirm entries (R46k).
+    private long leavingSlots;
+    private boolean changeOverdue;
     private int changes;
     private long lastAddConfirmed = -1;
     // Total payload bytes of all submitted entries.
@@ -326,6 +330,18 @@ public final class AppendProtocol<T> {
         maybeChange();
     }
 
+    /**
+     * Stops waiting for the write of an ensemble change, and confirms the entries that have an ack quorum among the
+     * bookies that stay. The metadata lists those bookies whether or not the write succeeds (R46k).
+     */
+    void onChangeOverdue() {
+        if (mode == Mode.CHANGING && !changeOverdue) {
+            trace.note("the change is overdue: continuing with the bookies that stay");
+            changeOverdue = true;
+            advance();
+        }
+    }
+
     /** Gives each failed bookie that is available again its slot back, and resends the pending entries to it (R46f). */
     public void onBookiesReturned() {
         long returnedSlots = mode == Mode.RUN ? change.returnedSlots(effects::hasReturned) : 0;
@@ -528,12 +544,15 @@ public final class AppendProtocol<T> {
 
     // ---- acknowledgements
 
-    /**
-     * Confirms pending entries in order while they have an ack quorum. Never skips an entry, and does nothing outside
-     * {@link Mode#RUN} (R43).
-     */
+    /** Returns whether acknowledgements from the slots in a bit mask let an entry complete now (R43, R46k). */
+    boolean suffices(long acks) {
+        long counted = mode == Mode.RUN ? acks : mode == Mode.CHANGING && changeOverdue ? acks & ~leavingSlots : 0;
+        return Long.bitCount(counted) >= replication.ackQuorum();
+    }
+
+    /** Confirms pending entries in order while they have an ack quorum. Never skips an entry (R43). */
     private void advance() {
-        while (mode == Mode.RUN && window.headComplete()) {
+        while (window.size() > 0 && suffices(window.acks(window.first()))) {
             // This runs callbacks that can change any state, so the loop condition is evaluated afresh.
             confirmHead();
         }
@@ -678,8 +697,10 @@ public final class AppendProtocol<T> {
                 }
             }
             case CHANGE -> {
-                // The LAC does not advance until the new ensemble is committed (R43).
+                // The LAC does not advance until the new ensemble is committed (R43) or overdue (R46k).
                 mode = Mode.CHANGING;
+                leavingSlots = ensemble.differing(plan.members());
+                changeOverdue = false;
                 propose(plan.members());
             }
         }
@@ -725,7 +746,7 @@ public final class AppendProtocol<T> {
 
     private void install(Fragment committed) {
         Check.state(
-                committed.firstEntry() == lastAddConfirmed + 1,
+                changeOverdue || committed.firstEntry() == lastAddConfirmed + 1,
                 "the LAC moved from %s to %s during an ensemble change",
                 committed.firstEntry() - 1,
                 lastAddConfirmed);
@@ -733,6 +754,9 @@ public final class AppendProtocol<T> {
         retries.reset();
         long replaced = ensemble.differing(committed.bookies());
         window.settle(replaced);
+        if (lastAddConfirmed >= committed.firstEntry()) {
+            copies.onLateReplacement(committed, replaced, lastAddConfirmed);
+        }
         change.install(committed.bookies());
         trace.note("committed %s from entry %s", ensemble, committed.firstEntry());
         mode = Mode.RUN;
@@ -818,7 +842,7 @@ public final class AppendProtocol<T> {
     /** The states of a writer; see the class comment for the transitions. */
     public enum Mode {
         RUN,
-        /** A new ensemble is being committed. The LAC does not advance. */
+        /** A new ensemble is being committed. The LAC does not advance until that is overdue. */
         CHANGING,
         /** The closed state is being committed. */
         CLOSING,

@@ -33,7 +33,6 @@ final class DeferredAcks<T> {
 
     private final AppendProtocol<?> protocol;
     private final Effects<T> effects;
-    private final int ackQuorum;
     private final Slot[] slots;
 
     // The waiters of the entries after lastAddAccepted.
@@ -99,7 +98,6 @@ final class DeferredAcks<T> {
     DeferredAcks(AppendProtocol<?> protocol, Effects<T> effects) {
         this.protocol = protocol;
         this.effects = effects;
-        this.ackQuorum = protocol.metadata().replication().ackQuorum();
         this.slots = new Slot[protocol.ensemble().size()];
         for (int slot = 0; slot < slots.length; slot++) {
             slots[slot] = newSlot(slot);
@@ -238,8 +236,7 @@ final class DeferredAcks<T> {
             // The protocol has already completed these appends.
             nextAccepted();
         }
-        while (protocol.mode() == Mode.RUN
-                && Long.bitCount(acceptedBy.getOrDefault(lastAddAccepted + 1, 0L)) >= ackQuorum) {
+        while (protocol.suffices(acceptedBy.getOrDefault(lastAddAccepted + 1, 0L))) {
             T append = nextAccepted();
             effects.accepted(append, lastAddAccepted);
         }

@@ -78,6 +78,7 @@ final class MemberWatch {
         if (protocol.mode() == AppendProtocol.Mode.DEAD) {
             return;
         }
+        incarnations.keySet().retainAll(members());
         for (BookieId member : members()) {
             RegisteredBookie registered = membership.get().find(member);
             if (registered != null) {
@@ -98,7 +99,7 @@ final class MemberWatch {
      */
     boolean resetIncarnations() {
         boolean keepsLostMember = members().stream().anyMatch(this::lostData);
-        incarnations.keySet().removeIf(member -> !members().contains(member) || lostData(member));
+        incarnations.keySet().removeIf(this::lostData);
         check();
         return keepsLostMember;
     }

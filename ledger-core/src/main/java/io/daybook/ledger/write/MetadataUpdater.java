@@ -8,17 +8,21 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.CasOutcome;
 import io.daybook.ledger.session.ClientLoop;
+import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the metadata writes that an {@link AppendProtocol} requests, and reports their results to it. While the
- * metadata store is unreachable, it delays retries of an ensemble change, because no entry can be confirmed while a
- * change is being written (R43).
+ * metadata store is unreachable, it delays retries of an ensemble change, because each attempt holds up
+ * confirmations (R43).
  *
  * <p>Thread safety: confined to the writer's loop.
  */
 final class MetadataUpdater {
+    /** How long confirmations wait for an ensemble change. Waiting saves a repair of the replacement's copies (R46k). */
+    private static final Duration CHANGE_WAIT = Duration.ofMillis(500);
+
     private final LedgerId ledger;
     private final AppendProtocol<?> protocol;
     private final ClientLoop clientLoop;
@@ -43,7 +47,13 @@ final class MetadataUpdater {
 
     void compareAndSet(LedgerMetadata next, int version) {
         long startNanos = loop.clock().nanos();
+        Loop.Timer overdue = protocol.mode() == AppendProtocol.Mode.CHANGING
+                ? loop.schedule(CHANGE_WAIT.toNanos(), () -> event.accept(protocol::onChangeOverdue))
+                : null;
         Futures.whenDone(clientLoop.metadata().compareAndSet(ledger, next, version, loop), loop, (outcome, failure) -> {
+            if (overdue != null) {
+                overdue.cancel();
+            }
             storeUnavailable = isUnavailable(failure);
             event.accept(() -> {
                 if (outcome instanceof CasOutcome.Applied applied) {

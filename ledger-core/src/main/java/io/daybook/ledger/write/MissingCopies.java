@@ -128,6 +128,33 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
                         first, hint.slot(), hint.bookie(), Math.max(first, hint.firstEntry()), hint.lastEntry()));
             }
         }
+        dropExcessHints();
+    }
+
+    /**
+     * Records that the new bookies in {@code slots} lack the entries of {@code fragment} up to {@code lastEntry}, which
+     * were confirmed while it was being written (R46k). Copies on the replaced bookies do not count.
+     */
+    void onLateReplacement(Fragment fragment, long slots, long lastEntry) {
+        long first = fragment.firstEntry();
+        splitAt(first);
+        hints.removeIf(hint -> hint.fragment() == first && (slots & 1L << hint.slot()) != 0);
+        for (InFlightAdds adds : inFlight) {
+            long offset = Math.max(0, first - adds.base);
+            if ((slots & 1L << adds.slot) != 0 && offset < adds.entries.length()) {
+                adds.entries.clear((int) offset, adds.entries.length());
+            }
+        }
+        inFlight.removeIf(adds -> adds.entries.isEmpty());
+        for (int slot = 0; slot < ensemble.size(); slot++) {
+            if ((slots & 1L << slot) != 0) {
+                hints.addLast(new RepairHint(first, slot, fragment.bookies().get(slot), first, lastEntry));
+            }
+        }
+        dropExcessHints();
+    }
+
+    private void dropExcessHints() {
         while (hints.size() > HINTS_MAX) {
             hints.removeFirst();
         }

@@ -714,9 +714,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             // to the new bookies.
             lacBroadcast.send(protocol.lastAddConfirmed());
         }
-        // A bookie can lose entries of the new fragment if they are confirmed while the seal is being written.
+        // A bookie can lose entries of the new fragment if they are confirmed while it is being written.
         if (protocol.lastFragmentEmpty() || lossPrecedesWrite) {
             resetIncarnations();
+        } else {
+            members.check();
         }
     }
 
@@ -863,7 +865,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         @Override
         public void onMemberLostData(BookieId member) {
             event(() -> {
-                lossPrecedesWrite |= !protocol.isSealing();
+                lossPrecedesWrite |= protocol.mode() == AppendProtocol.Mode.RUN && !protocol.isSealing();
                 protocol.onMemberRefusing(member, "has lost data");
                 // This has no effect if the member is already being replaced, because the replacement seals the
                 // fragment too.

@@ -110,6 +110,38 @@ class BookieFailoverTest {
                 .isTrue();
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void keepsAcknowledgingWhileTheOutcomeOfAChangeIsUnknown(boolean applied, boolean writerCrashes) {
+        LedgerWriter writer = create();
+        ClusterBookie failed = member(writer, 0);
+        failed.node().kill();
+        world.metadata().loseNextReply(applied);
+        node.metaStore().stall(Duration.ofMillis(100));
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        world.runFor(Duration.ofMillis(50));
+        world.metadata().outage(true);
+        world.runFor(Duration.ofMillis(500));
+
+        promptly(interrupted);
+        append(writer, 100);
+        assertThat(world.await(writer.decisions())).contains("overdue").doesNotContain("postponed");
+
+        if (writerCrashes) {
+            node.kill();
+        }
+        world.metadata().outage(false);
+        if (!writerCrashes) {
+            // The second new fragment lets repair fill the replacement.
+            assertThat(world.runUntil(() -> writer.metadata().fragments().size() == 3, HANG)).isTrue();
+            assertThat(ensemble(writer)).doesNotContain(failed.id());
+        }
+        LedgerClient successor = world.await(cluster.connect(cluster.newNode("successor"))).ledgers();
+        LedgerReader recovered = world.await(successor.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
+        assertThat(recovered.metadata().fragmentOf(50).bookies().contains(failed.id())).isEqualTo(writerCrashes && !applied);
+        assertThat(world.await(recovered.readBytes(0, 101))).hasSize(102);
+    }
+
     @Test
     void takesABookieBackWhenAnotherFailsDuringAMetadataOutage() {
         // The connection must outlive the timeout, because an add on a new one needs the metadata (R65a).
