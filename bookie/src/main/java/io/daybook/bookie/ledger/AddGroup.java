@@ -93,6 +93,11 @@ public abstract class AddGroup implements DurableLog.Completion {
         return null;
     }
 
+    /** Returns the creation token that the request states for a ledger, or 0 if it states none (R65b). */
+    protected long creationToken(long ledgerId) {
+        return 0;
+    }
+
     /** Called when the group has to wait for a metadata lookup before its entries are processed. */
     protected void onMetadataLookup() {}
 
@@ -198,6 +203,11 @@ public abstract class AddGroup implements DurableLog.Completion {
             @Override
             protected @Nullable Object connection() {
                 return AddGroup.this.connection();
+            }
+
+            @Override
+            protected long creationToken(long ledgerId) {
+                return AddGroup.this.creationToken(ledgerId);
             }
         };
     }

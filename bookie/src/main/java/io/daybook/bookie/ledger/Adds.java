@@ -60,7 +60,7 @@ final class Adds {
         Status refusal = ledger.refusal(group);
         if (refusal != null) {
             group.refuse(refusal);
-        } else if (!ledger.admits(group.connection(), !group.recovery)) {
+        } else if (!ledger.admits(group.connection(), !group.recovery) && !ledger.admitsDuringOutage(group)) {
             group.onMetadataLookup();
             ledger.metadataCheck()
                     .checkAdd(group.key, group.recovery, group.connection(), () -> begin(ledger, group), group::refuse);

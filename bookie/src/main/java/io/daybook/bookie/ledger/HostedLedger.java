@@ -65,6 +65,8 @@ public final class HostedLedger {
     private @Nullable Object writerConnection;
     private @Nullable Object recoveryConnection;
     private long admittedEpoch;
+    // Whether the last successful lookup found the ledger open, with this bookie in its ensemble.
+    private boolean openHere;
 
     // Requests that wait for the state to be loaded. Null once it is loaded.
     private @Nullable Backlog backlog = new Backlog();
@@ -142,6 +144,27 @@ public final class HostedLedger {
             return key != null;
         }
         return admittedEpoch == guard.epoch() && connection.equals(normalAdd ? writerConnection : recoveryConnection);
+    }
+
+    /**
+     * Returns whether adds may skip a lookup that is impossible now, because their writer's earlier connection would
+     * still be admitted (R65b). The new connection is not admitted, so it needs its lookup after the outage.
+     */
+    boolean admitsDuringOutage(AddGroup group) {
+        LedgerGuard guard = services.guard();
+        return guard != null
+                && guard.isMetadataSuspended()
+                && openHere
+                && writerConnection != null
+                && admittedEpoch == guard.epoch()
+                && key != null
+                && key.creationToken() != 0
+                && key.creationToken() == group.creationToken(id);
+    }
+
+    /** Records the result of a successful lookup, which is null if the ledger does not exist. */
+    void onLookup(LedgerLookup.@Nullable Facts facts) {
+        openHere = facts != null && facts.open() && facts.inEnsemble();
     }
 
     /** Admits a connection after a lookup that started in {@code epoch}. */

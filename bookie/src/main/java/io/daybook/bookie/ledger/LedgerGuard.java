@@ -1,5 +1,6 @@
 package io.daybook.bookie.ledger;
 
+import io.daybook.base.seam.MetaStore;
 import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -30,6 +31,7 @@ public final class LedgerGuard {
     private final ConcurrentMap<Long, Long> reused = new ConcurrentSkipListMap<>();
 
     private volatile boolean anyReused;
+    private volatile boolean metadataSuspended;
 
     /**
      * Creates a guard. Both callbacks run on any loop.
@@ -57,6 +59,15 @@ public final class LedgerGuard {
     /** Invalidates all lookups, so that writers of ledgers that the metadata has lost are rejected. */
     public void invalidateLookups() {
         epoch.incrementAndGet();
+    }
+
+    /** Records the state of the bookie's metadata session. */
+    public void onSession(MetaStore.Session state) {
+        metadataSuspended = state == MetaStore.Session.SUSPENDED;
+    }
+
+    boolean isMetadataSuspended() {
+        return metadataSuspended;
     }
 
     /** Compares the creation tokens of a stored ledger and of its metadata, and returns whether the id is reused. */

@@ -76,6 +76,8 @@ final class MetadataCheck {
                     "cannot read the ledger's metadata; rejecting the requests that need it ledger={}",
                     ledger.id(),
                     failure);
+        } else {
+            ledger.onLookup(facts);
         }
         boolean known = ledger.hasKey();
         boolean reused = facts != null && ledger.detectReuse(facts.creationToken());

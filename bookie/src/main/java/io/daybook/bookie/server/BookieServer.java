@@ -9,6 +9,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.Transport;
 import io.daybook.base.seam.TransportException;
 import io.daybook.bookie.BookieException;
@@ -111,6 +112,7 @@ public final class BookieServer {
     private @Nullable DiskWatch diskWatch;
     private @Nullable BookieBackgroundTasks backgroundTasks;
     private @Nullable RestoreWatch restoreWatch;
+    private MetaStore.@Nullable Watch sessionWatch;
     private @Nullable IdentityRenewal renewal;
     // Whether the metadata store responded in time when the bookie unregistered.
     private boolean unregistered;
@@ -346,6 +348,7 @@ public final class BookieServer {
                 ledgerMetadata,
                 seams.metrics());
         restoreWatch = restores;
+        sessionWatch = clusterStore.watchSession(restores.guard()::onSession, control);
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
                 new LedgerServices(opened, log, lookup, gate, restores.guard()),
@@ -578,6 +581,9 @@ public final class BookieServer {
         steps = thenAlways(steps, () -> {
             if (diskWatch != null) {
                 diskWatch.close();
+            }
+            if (sessionWatch != null) {
+                sessionWatch.close();
             }
             if (backgroundTasks != null) {
                 backgroundTasks.close();

@@ -278,6 +278,11 @@ final class GroupRequest {
         }
 
         @Override
+        protected long creationToken(long ledgerId) {
+            return request.creationTokens().getOrDefault(ledgerId, 0L);
+        }
+
+        @Override
         protected void onMetadataLookup() {
             if (count() < request.count()) {
                 // Copy the waiting entries. A slice would keep the whole request in memory.

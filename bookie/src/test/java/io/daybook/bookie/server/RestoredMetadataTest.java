@@ -28,6 +28,7 @@ import io.daybook.ledger.metadata.identity.BookieAddresses;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.protocol.Request;
+import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.sim.SimMetadata;
@@ -355,6 +356,67 @@ final class RestoredMetadataTest {
         world.metadata().restore(backup);
 
         assertThatThrownBy(this::start).hasMessageContaining("has no cookie");
+    }
+
+    @Test
+    void acceptsOnlyTheStoredLedgersTokenOnANewConnectionDuringAnOutage() {
+        start();
+        LedgerId ledger = ledgerWithAnEntry();
+        long token = token(ledger);
+        reconnectDuringOutage();
+
+        assertThat(accepts(ledger, token)).isTrue();
+        assertThat(accepts(ledger, token + 1)).isFalse();
+        assertThat(accepts(ledger, 0)).isFalse();
+    }
+
+    @Test
+    void ignoresATokenIfALookupIsPossibleOrHasRejectedTheWriter() {
+        start();
+        LedgerId ledger = ledgerWithAnEntry();
+        long token = token(ledger);
+        change(ledger, metadataOnBookie("b2"));
+        peer.connect(server.address());
+        assertThat(accepts(ledger, token)).isFalse();
+
+        reconnectDuringOutage();
+        assertThat(accepts(ledger, token)).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void ignoresTheTokenOfALedgerThatARestoreHasLost(BookieStateDuringRestore bookieState) {
+        start();
+        SimMetadata.Backup backup = world.metadata().backup();
+        LedgerId lost = ledgerWithAnEntry();
+        long token = token(lost);
+        world.runFor(Duration.ofSeconds(1));
+        restore(backup, bookieState);
+        reconnectDuringOutage();
+
+        assertThat(accepts(lost, token)).isFalse();
+    }
+
+    private long token(LedgerId ledger) {
+        return world.await(newMetadataStore().readLinearizable(ledger, loop))
+                .value()
+                .creationToken();
+    }
+
+    private void reconnectDuringOutage() {
+        world.metadata().outage(true);
+        world.runFor(SETTLE_TIME);
+        peer.connect(server.address());
+    }
+
+    /** Returns whether the bookie acknowledges entry 1 in a group add that states {@code token}. */
+    private boolean accepts(LedgerId ledger, long token) {
+        ByteBuf entry = entry(ledger, 1);
+        ByteBuf entries = Unpooled.wrappedBuffer(Unpooled.copyInt(entry.readableBytes()), entry);
+        peer.release();
+        peer.send(new Request.GroupAdd(TAG, KEY, 1, entries, Map.of(ledger.value(), token)));
+        assertThat(world.runUntil(() -> !peer.responses().isEmpty(), GC_WAIT)).isTrue();
+        return ((Response.GroupAdd) peer.responses().get(0)).outcomes().status(0) == Status.OK;
     }
 
     private void start() {

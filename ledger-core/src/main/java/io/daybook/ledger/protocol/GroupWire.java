@@ -3,6 +3,8 @@ package io.daybook.ledger.protocol;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +40,32 @@ final class GroupWire {
     private static ByteBuf head(Request.GroupAdd m, int extraCapacity, ByteBufAllocator allocator) {
         int size = m.entries().readableBytes();
         int subSize = ProtoOut.bytes(1, m.masterKey().length) + ProtoOut.number(2, m.count()) + ProtoOut.bytes(3, size);
+        int tokensSize = m.creationTokens().size() * Request.GroupAdd.TOKEN_BYTES;
+        subSize += tokensSize == 0 ? 0 : ProtoOut.bytes(4, tokensSize);
         ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, subSize, subSize - size + extraCapacity, allocator);
         ProtoOut.bytes(out, 1, m.masterKey());
         ProtoOut.number(out, 2, m.count());
+        if (tokensSize > 0) {
+            ProtoOut.bytesHead(out, 4, tokensSize);
+            m.creationTokens().forEach((ledger, token) -> out.writeLong(ledger).writeLong(token));
+        }
         // This field is last, so that the entries can follow without being copied.
         ProtoOut.bytesHead(out, 3, size);
         return out;
+    }
+
+    /** Decodes the creation tokens of a request with {@code count} entries. Borrows {@code field}. */
+    static Map<Long, Long> creationTokens(ByteBuf field, int count) {
+        int size = field.readableBytes();
+        if (size % Request.GroupAdd.TOKEN_BYTES != 0 || size > count * Request.GroupAdd.TOKEN_BYTES) {
+            throw new MalformedFrameException(
+                    "a group add of %d entries has %d bytes of creation tokens".formatted(count, size));
+        }
+        Map<Long, Long> tokens = new TreeMap<>();
+        while (field.isReadable()) {
+            tokens.put(field.readLong(), field.readLong());
+        }
+        return tokens;
     }
 
     static ByteBuf encode(Response.GroupAdd m, ByteBufAllocator allocator) {

@@ -1,6 +1,7 @@
 package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,8 +67,18 @@ public sealed interface Request {
      * @param masterKey the master key of all the ledgers
      * @param count the number of entries, from 1 to {@link EntryGroup#ENTRIES_MAX}
      * @param entries the encoded entries, in the layout of {@link EntryGroup}
+     * @param creationTokens the creation tokens of some or all of the ledgers, by ledger id (R65b)
      */
-    record GroupAdd(Tag tag, byte[] masterKey, int count, ByteBuf entries) implements Request {
+    record GroupAdd(Tag tag, byte[] masterKey, int count, ByteBuf entries, Map<Long, Long> creationTokens)
+            implements Request {
+        /** The encoded size of a ledger id and its creation token. */
+        public static final int TOKEN_BYTES = 2 * Long.BYTES;
+
+        /** Creates a request without creation tokens. */
+        public GroupAdd(Tag tag, byte[] masterKey, int count, ByteBuf entries) {
+            this(tag, masterKey, count, entries, Map.of());
+        }
+
         @Override
         public Operation operation() {
             return Operation.GROUP_ADD;
@@ -75,7 +86,7 @@ public sealed interface Request {
 
         @Override
         public GroupAdd tagged(Tag tag) {
-            return new GroupAdd(tag, masterKey, count, entries);
+            return new GroupAdd(tag, masterKey, count, entries, creationTokens);
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +65,7 @@ final class V3Reader {
             return new Request.Add(tag, numbers[1], numbers[2], key, body(frame, 4), flag == 1, deferred);
         }
         if (op == Operation.GROUP_ADD && subField == GROUP_ADD) {
-            fields(frame, 0b0000_1010, 0b0000_0100);
+            fields(frame, 0b0001_1010, 0b0000_0100);
             require(0b0000_1110);
             return group(tag, frame);
         }
@@ -107,7 +108,9 @@ final class V3Reader {
                     .formatted(numbers[2], EntryGroup.ENTRIES_MAX));
         }
         byte[] key = keys.read(frame, from[1], size[1]);
-        return new Request.GroupAdd(tag, key, (int) numbers[2], body(frame, 3));
+        int count = (int) numbers[2];
+        Map<Long, Long> tokens = has(4) ? GroupWire.creationTokens(frame.slice(from[4], size[4]), count) : Map.of();
+        return new Request.GroupAdd(tag, key, count, body(frame, 3), tokens);
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +67,7 @@ public final class AddBatcher {
     private int passBytes;
     private int lastPassBytes;
     private boolean passEndScheduled;
+    private boolean sendsCreationTokens;
     private List<Unsent> unsent = new ArrayList<>();
 
     AddBatcher(Loop loop, Bookies bookies, Duration timeout, ByteBufAllocator allocator) {
@@ -98,6 +100,9 @@ public final class AddBatcher {
          * @return a meaningless value that depends on all loads, so that the compiler does not remove them
          */
         long prefetch(long entry);
+
+        /** Passes the id and the creation token of the writer's ledger to {@code consumer}. */
+        default void identify(BiConsumer<Long, Long> consumer) {}
 
         /**
          * Reports that adds were not sent because of an unexpected exception. This writer must end; other writers on
@@ -155,6 +160,11 @@ public final class AddBatcher {
     }
 
     // ---- sending
+
+    /** Sets whether batches carry the creation tokens that bookies need during a metadata outage (R65b). */
+    void sendCreationTokens(boolean on) {
+        sendsCreationTokens = on;
+    }
 
     /** Returns the batch for {@code bookie}, which is the same object on every call. */
     public BookieBatch to(BookieId bookie) {
@@ -297,7 +307,8 @@ public final class AddBatcher {
                     if (wastesMemory(bytes.readableBytes(), capacity)) {
                         bytes = Buffers.compact(bytes, allocator);
                     }
-                    bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);
+                    Map<Long, Long> tokens = sendsCreationTokens ? sent.creationTokens() : Map.of();
+                    bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes, tokens), timeout, sent);
                 } catch (RuntimeException error) {
                     // Contain the failure, because other writers share this loop.
                     bytes.release();
@@ -404,6 +415,16 @@ public final class AddBatcher {
                 sum += senders[section].prefetch(entries[start(section)]);
             }
             prefetchSink = sum;
+        }
+
+        /** An id that two different ledgers use gets the token 0, which proves nothing. */
+        private Map<Long, Long> creationTokens() {
+            Map<Long, Long> tokens = new LinkedHashMap<>();
+            for (int section = 0; section <= last; section++) {
+                senders[section].identify(
+                        (ledger, token) -> tokens.merge(ledger, token, (one, other) -> one.equals(other) ? one : 0L));
+            }
+            return tokens;
         }
 
         private int start(int section) {

@@ -274,6 +274,7 @@ public final class ClientLoop {
     /** Records the state of the connection to the metadata store. */
     public void onSession(MetaStore.Session state) {
         metadataSuspended = state == MetaStore.Session.SUSPENDED;
+        batcher.sendCreationTokens(metadataSuspended);
     }
 
     /** Returns whether the metadata store is known to be unreachable. */

@@ -203,7 +203,7 @@ final class BookieConnection {
         Request tagged;
         if (v3) {
             call.key(++lastId, 0);
-            tagged = request.tagged(new Tag(Tag.V3, lastId, priority));
+            tagged = withinFrameLimit(request).tagged(new Tag(Tag.V3, lastId, priority));
         } else if (request instanceof Request.BatchRead batch) {
             call.key(++lastId, 0);
             tagged = new Request.BatchRead(
@@ -222,6 +222,16 @@ final class BookieConnection {
         }
         markInFlight(call);
         Frames.send(open, tagged, allocator);
+    }
+
+    /** Omits the creation tokens of a group add if they could make its frame too large. The header has room for one. */
+    private Request withinFrameLimit(Request request) {
+        if (request instanceof Request.GroupAdd group
+                && group.entries().readableBytes() + (group.creationTokens().size() - 1L) * Request.GroupAdd.TOKEN_BYTES
+                        > entryBytesMax) {
+            return new Request.GroupAdd(group.tag(), group.masterKey(), group.count(), group.entries());
+        }
+        return request;
     }
 
     /** Registers a request, whose key is set, as in flight. */

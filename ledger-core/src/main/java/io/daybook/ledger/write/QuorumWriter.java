@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -641,6 +642,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public boolean appearsAlive(BookieId bookie) {
         return clientLoop.membership().find(bookie) != null && !clientLoop.isSilent(bookie);
+    }
+
+    @Override
+    public void identify(BiConsumer<Long, Long> consumer) {
+        consumer.accept(ledger.value(), metadata.creationToken());
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,7 @@ final class GroupTransportTest {
     private final ScriptedBookie bookie = new ScriptedBookie(world.node("b1"));
     private final List<End> ends = new ArrayList<>();
     private final List<ByteBuf> groups = new ArrayList<>();
+    private long frameLimit = Long.MAX_VALUE;
     private final ConnectionPool pool = new ConnectionPool(
             node.transport(),
             loop,
@@ -45,6 +47,11 @@ final class GroupTransportTest {
                     Promise<HostPort> promise = asked.promise();
                     promise.complete(bookie.address());
                     return promise;
+                }
+
+                @Override
+                public long frameBytesMax(BookieId id) {
+                    return frameLimit;
                 }
 
                 @Override
@@ -72,6 +79,10 @@ final class GroupTransportTest {
     }
 
     private void send(int count) {
+        send(count, Map.of());
+    }
+
+    private void send(int count, Map<Long, Long> tokens) {
         ByteBuf entries = Unpooled.buffer();
         for (int i = 0; i < count; i++) {
             entries.writeInt(24).writeLong(3).writeLong(i).writeLong(-1);
@@ -80,7 +91,7 @@ final class GroupTransportTest {
         groups.add(entries);
         loop.enter(() -> pool.add(
                 BOOKIE,
-                new Request.GroupAdd(Tag.V2, new byte[20], count, entries),
+                new Request.GroupAdd(Tag.V2, new byte[20], count, entries, tokens),
                 TIMEOUT,
                 (bookie, from, to, status, failure) -> ends.add(new End(number, from, to, status, failure))));
     }
@@ -117,6 +128,21 @@ final class GroupTransportTest {
                 .containsExactly(ended(0, 0, 1, Status.OK), ended(0, 1, 2, Status.BUSY), ended(0, 2, 3, Status.OK));
         assertThat(bookie.requests).allMatch(r -> r.tag().v3() && r.operation() == Operation.GROUP_ADD);
         assertThat(outstanding()).isZero();
+    }
+
+    @Test
+    void sendsCreationTokensOnlyIfTheyFitIntoTheFrame() {
+        frameLimit = 128 + 3 * 28;
+        Map<Long, Long> tokens = Map.of(3L, 30L, 4L, 40L);
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.READ_ONLY)));
+
+        send(2, tokens);
+        send(3, tokens);
+        until(2);
+
+        assertThat(bookie.requests)
+                .extracting(request -> ((Request.GroupAdd) request).creationTokens())
+                .containsExactly(tokens, Map.of());
     }
 
     @Test

@@ -133,18 +133,46 @@ class BookieFailoverTest {
         world.metadata().outage(false);
         if (!writerCrashes) {
             // The second new fragment lets repair fill the replacement.
-            assertThat(world.runUntil(() -> writer.metadata().fragments().size() == 3, HANG)).isTrue();
+            assertThat(world.runUntil(() -> writer.metadata().fragments().size() == 3, HANG))
+                    .isTrue();
             assertThat(ensemble(writer)).doesNotContain(failed.id());
         }
-        LedgerClient successor = world.await(cluster.connect(cluster.newNode("successor"))).ledgers();
+        LedgerClient successor =
+                world.await(cluster.connect(cluster.newNode("successor"))).ledgers();
         LedgerReader recovered = world.await(successor.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
-        assertThat(recovered.metadata().fragmentOf(50).bookies().contains(failed.id())).isEqualTo(writerCrashes && !applied);
+        assertThat(recovered.metadata().fragmentOf(50).bookies().contains(failed.id()))
+                .isEqualTo(writerCrashes && !applied);
         assertThat(world.await(recovered.readBytes(0, 101))).hasSize(102);
     }
 
     @Test
+    void keepsAcknowledgingOnNewConnectionsDuringAMetadataOutage() {
+        keep(3);
+        LedgerWriter one = create();
+        LedgerWriter other = create();
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        cluster.bookies()
+                .forEach(bookie ->
+                        world.network().reset(node.name(), bookie.node().name()));
+        world.runFor(PROMPTLY);
+
+        promptly(CompletableFuture.allOf(one.append(ENTRY), other.append(ENTRY)));
+    }
+
+    @Test
+    void reconnectsToAFailedBookieWhenAnotherFailsDuringAMetadataOutage() {
+        LedgerWriter writer = create();
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        quarantine(writer, 0);
+        member(writer, 1).node().kill();
+
+        append(writer, 3);
+    }
+
+    @Test
     void takesABookieBackWhenAnotherFailsDuringAMetadataOutage() {
-        // The connection must outlive the timeout, because an add on a new one needs the metadata (R65a).
         ClientConfig config =
                 ClientConfig.builder().addTimeout(Duration.ofSeconds(1)).build();
         SimNode host = cluster.newNode("impatient");
