@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A child process started by {@link Children}.
@@ -18,10 +19,19 @@ import java.util.concurrent.TimeUnit;
 public final class Child {
     private static final long STOP_TIMEOUT_SECONDS = 30;
 
+    /**
+     * Suspends a process until the script's input ends, which also happens if the parent is killed. A suspended process
+     * cannot notice that itself.
+     */
+    private static final String SUSPEND_SCRIPT =
+            "trap '' HUP INT PIPE TERM; kill -STOP $1 || exit; echo; read line; kill -CONT $1";
+
     private final String name;
     private final Process process;
     private final Path log;
     private final BufferedReader output;
+    // The shell that runs SUSPEND_SCRIPT. Guarded by this.
+    private @Nullable Process suspender;
 
     Child(String name, Process process, Path log) {
         this.name = name;
@@ -92,24 +102,30 @@ public final class Child {
         process.toHandle().destroy();
     }
 
-    /** Suspends the process with SIGSTOP. Until it is resumed, it does not notice the exit of its parent. */
-    public void suspend() throws IOException {
-        signal("STOP");
-    }
-
-    /** Resumes a suspended process with SIGCONT. */
-    public void resume() throws IOException {
-        signal("CONT");
-    }
-
-    private void signal(String signal) throws IOException {
+    /** Suspends the process with SIGSTOP, until {@link #resume} is called or this process exits. */
+    public synchronized void suspend() throws IOException {
         // The id of a process that has exited may belong to another one.
         if (!process.isAlive()) {
             throw new IOException("%s has exited: %s".formatted(name, lastLogLine()));
         }
-        Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -" + signal + " " + pid()).start();
-        if (kill.onExit().join().exitValue() != 0) {
-            throw new IOException("cannot send SIG%s to %s".formatted(signal, name));
+        if (suspender == null) {
+            Process shell = new ProcessBuilder("/bin/sh", "-c", SUSPEND_SCRIPT, "sh", Long.toString(pid())).start();
+            if (shell.getInputStream().read() < 0) {
+                throw new IOException("cannot send SIGSTOP to " + name);
+            }
+            suspender = shell;
+        }
+    }
+
+    /** Resumes the process with SIGCONT, if it is suspended. */
+    public synchronized void resume() throws IOException {
+        Process shell = suspender;
+        suspender = null;
+        if (shell != null) {
+            shell.getOutputStream().close();
+            if (shell.onExit().join().exitValue() != 0) {
+                throw new IOException("cannot send SIGCONT to " + name);
+            }
         }
     }
 

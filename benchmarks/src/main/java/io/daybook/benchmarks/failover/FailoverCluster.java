@@ -107,8 +107,12 @@ final class FailoverCluster implements AutoCloseable {
             }
             case ZOOKEEPER_DOWN -> {
                 servers.zooKeeperServers().forEach(Child::kill);
-                session.runFor(plan.outage());
-                servers.restartZooKeeper();
+                try {
+                    session.runFor(plan.outage());
+                } finally {
+                    // Even after Ctrl-C or a failure, the clients need ZooKeeper to close without timeouts.
+                    servers.restartZooKeeper();
+                }
                 session.runFor(AFTER_OUTAGE);
             }
             case PAUSE -> Suspension.lasting(PAUSE, List.of(proxy), session);

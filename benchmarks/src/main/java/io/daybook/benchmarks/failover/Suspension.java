@@ -23,10 +23,10 @@ final class Suspension {
     }
 
     private static void during(Runnable wait, List<Child> processes, LoadSession session) throws IOException {
-        for (Child process : processes) {
-            process.suspend();
-        }
         try {
+            for (Child process : processes) {
+                process.suspend();
+            }
             wait.run();
         } finally {
             for (Child process : processes) {

@@ -2,6 +2,7 @@ package io.daybook.benchmarks.child;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,6 +37,16 @@ final class ChildrenTest {
     public static final class FailingProgram {
         public static void main(String[] args) {
             throw new IllegalStateException("no " + args[0]);
+        }
+    }
+
+    /** Starts and suspends a child, prints its id, and runs until it is stopped. */
+    public static final class SuspendingProgram {
+        public static void main(String[] args) throws Exception {
+            Child child = new Children().start("it", command(EndlessProgram.class), Path.of(args[0]));
+            child.suspend();
+            System.out.println(child.pid());
+            child.exitCode();
         }
     }
 
@@ -83,6 +94,39 @@ final class ChildrenTest {
             assertThat(Files.readString(Path.of("/proc", Long.toString(child.pid()), "status")))
                     .as("signals that are ignored, among them number 2")
                     .containsPattern("SigIgn:\\s[0-9a-f]*[2367abef]\n");
+        }
+    }
+
+    @Test
+    void suspendsAndResumesAChild() throws Exception {
+        try (Children children = new Children()) {
+            Child child = children.start("it", command(EndlessProgram.class), directory.resolve("log"));
+            Path status = Path.of("/proc", Long.toString(child.pid()), "status");
+
+            child.suspend();
+            await().until(() -> Files.readString(status).contains("(stopped)"));
+            child.resume();
+
+            assertThat(Files.readString(status)).doesNotContain("(stopped)");
+        }
+    }
+
+    @Test
+    void aSuspendedChildExitsWhenItsParentIsKilled() throws Exception {
+        Path log = directory.resolve("log");
+        try (Children children = new Children()) {
+            Child parent = children.start("parent", command(SuspendingProgram.class, log.toString()), log);
+            ProcessHandle child =
+                    ProcessHandle.of(Long.parseLong(parent.output().readLine())).orElseThrow();
+            try {
+                parent.kill();
+
+                // An orphan counts as alive until it is reaped, but loses its command when it exits.
+                await().atMost(1, TimeUnit.MINUTES)
+                        .until(() -> child.info().command().isEmpty());
+            } finally {
+                child.destroyForcibly();
+            }
         }
     }
 
