@@ -105,9 +105,9 @@ public final class CheckedLog {
         return retries.get();
     }
 
-    /** Returns whether the records before {@code offset} are acknowledged, and committed if there is a consumer. */
-    boolean hasReached(long offset) {
-        return acknowledged >= offset && (!consumed || committed >= offset);
+    /** Returns the offset before which all records are acknowledged, and committed if there is a consumer. */
+    long completed() {
+        return consumed ? Math.min(acknowledged, committed) : acknowledged;
     }
 
     void resetMeasurements() {

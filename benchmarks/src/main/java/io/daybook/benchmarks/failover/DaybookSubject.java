@@ -38,6 +38,7 @@ final class DaybookSubject implements FailoverSubject {
     private final List<CheckedLog> victimLogs;
 
     private int victim;
+    private long victimFollowers;
     private Map<String, StreamOwner> ownersBefore = Map.of();
     private Map<Child, Long> evictionsBefore = Map.of();
 
@@ -103,7 +104,9 @@ final class DaybookSubject implements FailoverSubject {
 
         evictionsBefore = cluster.metric(EVICTIONS);
         ownersBefore = layout.owners();
-        return describeVictim();
+        Child process = cluster.proxies().get(victim).process();
+        victimFollowers = cluster.metric("daybook_proxy_followers").getOrDefault(process, 0L);
+        return describeVictim(process);
     }
 
     /** Undoes the moves of the proxies' balancers, and returns true if there were none. */
@@ -132,18 +135,17 @@ final class DaybookSubject implements FailoverSubject {
         return wanted;
     }
 
-    private String describeVictim() throws IOException {
-        Child process = cluster.proxies().get(victim).process();
-        long followers = cluster.metric("daybook_proxy_followers").getOrDefault(process, 0L);
-        if (followers == 0) {
-            throw new IOException(
-                    "the readers have left %s without a fault; use an idle machine".formatted(process.name()));
-        }
+    @Override
+    public boolean victimHasReaders() {
+        return victimFollowers > 0;
+    }
+
+    private String describeVictim(Child process) {
         long owned = ownersBefore.values().stream()
                 .filter(owner -> OwnerLayout.isAt(owner, proxies.get(victim)))
                 .count();
         return "%s is the coordinator, owns %d streams and serves %d followers"
-                .formatted(process.name(), owned, followers);
+                .formatted(process.name(), owned, victimFollowers);
     }
 
     @Override

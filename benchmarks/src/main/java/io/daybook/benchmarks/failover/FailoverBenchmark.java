@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  */
 public final class FailoverBenchmark {
     private static final int ENSEMBLE_SIZE = 3;
+    private static final int PREPARATIONS_MAX = 3;
 
     private final Clock clock = SystemClock.INSTANCE;
     private final FailoverPlan plan;
@@ -170,8 +171,24 @@ public final class FailoverBenchmark {
     }
 
     private void measure(String system, FailoverSubject subject, FailoverFault fault, int round) throws IOException {
+        for (int attempt = 0; attempt < PREPARATIONS_MAX; attempt++) {
+            if (tryMeasure(system, subject, fault, round)) {
+                return;
+            }
+            System.err.println("the readers have left the victim before the fault");
+        }
+        throw new IOException("the readers keep leaving their proxy without a fault; use an idle machine");
+    }
+
+    /** Returns false, and injects nothing, if the fault would miss the readers. */
+    private boolean tryMeasure(String system, FailoverSubject subject, FailoverFault fault, int round)
+            throws IOException {
         try (LoadSession session = newSession()) {
             String victim = subject.prepare(session);
+            if (fault != FailoverFault.NONE && !subject.victimHasReaders()) {
+                session.finish();
+                return false;
+            }
             System.err.printf("%tT.%<tL %s, round %d: %s%n", clock.millis(), fault, round, victim);
             allLogs(subject).forEach(CheckedLog::resetMeasurements);
             subject.inject(fault, session);
@@ -181,11 +198,12 @@ public final class FailoverBenchmark {
             subject.logs().forEach((client, logs) -> pauses.put(client, FailoverReport.Pauses.of(logs)));
             System.err.println("  append/delivery/commit: " + report.add(system, fault, pauses, subject.takeovers()));
             session.finish();
+            return true;
         }
     }
 
     private LoadSession newSession() {
-        return new LoadSession(() -> aborted);
+        return new LoadSession(clock, () -> aborted);
     }
 
     private static Stream<CheckedLog> allLogs(FailoverSubject subject) {

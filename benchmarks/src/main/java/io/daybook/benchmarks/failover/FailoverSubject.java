@@ -15,6 +15,9 @@ interface FailoverSubject {
     /** Repairs the previous fault, starts and warms up the clients, and returns a description of the chosen victim. */
     String prepare(LoadSession session) throws IOException;
 
+    /** Returns whether the victim serves readers. They leave a server that is slow for a moment. */
+    boolean victimHasReaders();
+
     /** Injects a fault. The clients may still be paused when this method returns. */
     void inject(FailoverFault fault, LoadSession session) throws IOException;
 

@@ -43,6 +43,12 @@ final class KafkaSubject implements FailoverSubject {
     }
 
     @Override
+    public boolean victimHasReaders() {
+        // Consumers read from the leaders of their partitions.
+        return true;
+    }
+
+    @Override
     public void inject(FailoverFault fault, LoadSession session) throws IOException {
         Child broker = cluster.process(victim);
         switch (fault) {

@@ -3,7 +3,6 @@ package io.daybook.benchmarks.failover;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.exec.Threads;
 import io.daybook.base.time.Clock;
-import io.daybook.base.time.SystemClock;
 import io.daybook.benchmarks.load.VerificationException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -34,9 +33,8 @@ public final class LoadSession implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration STALL_TIMEOUT = Duration.ofMinutes(3);
     private static final int RECORDS_TO_RESUME = 3;
-    private static final int REPORTED_LOGS_MAX = 5;
 
-    private final Clock clock = SystemClock.INSTANCE;
+    private final Clock clock;
     private final BooleanSupplier aborted;
     private final List<CheckedLog> logs = new ArrayList<>();
     private final List<CompletableFuture<?>> writers = new ArrayList<>();
@@ -52,7 +50,8 @@ public final class LoadSession implements AutoCloseable {
         CompletableFuture<Long> append(CheckedLog log, long offset);
     }
 
-    LoadSession(BooleanSupplier aborted) {
+    LoadSession(Clock clock, BooleanSupplier aborted) {
+        this.clock = clock;
         this.aborted = aborted;
     }
 
@@ -184,19 +183,18 @@ public final class LoadSession implements AutoCloseable {
     }
 
     private void awaitBeyondSent(int records) {
-        Map<CheckedLog, Long> behind = new LinkedHashMap<>();
-        logs.forEach(log -> behind.put(log, log.sent() + records));
-        await(
-                () -> {
-                    behind.entrySet().removeIf(each -> each.getKey().hasReached(each.getValue()));
-                    return behind.isEmpty();
-                },
-                () -> "%d streams are stalled: %s"
-                        .formatted(
-                                behind.size(),
-                                behind.keySet().stream()
-                                        .limit(REPORTED_LOGS_MAX)
-                                        .toList()));
+        Map<CheckedLog, Long> targets = new LinkedHashMap<>();
+        logs.forEach(log -> targets.put(log, log.sent() + records));
+        targets.forEach(this::awaitCompleted);
+        checkNotFailed();
+    }
+
+    /** Any progress restarts the timeout, because a consumer can be far behind under full load. */
+    private void awaitCompleted(CheckedLog log, long target) {
+        for (long offset = log.completed(); offset < target; offset = log.completed()) {
+            long before = offset;
+            await(() -> log.completed() > before, () -> log + " is stalled");
+        }
     }
 
     /** Stops appending, waits until all records are consumed, and stops the consumers. */
