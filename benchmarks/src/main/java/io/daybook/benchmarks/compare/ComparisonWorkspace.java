@@ -51,7 +51,7 @@ public final class ComparisonWorkspace {
         if (free < bytes) {
             throw new ComparisonAborted(
                     Reason.TOO_LITTLE_SPACE,
-                    "a run may need %,.1f GB, but the disk of %s has only %,.1f GB free; shorten --warmup or --duration, or choose another disk with --data"
+                    "a run may need %,.1f GB, but the disk of %s has only %,.1f GB free; shorten the run, or choose another disk with --data"
                             .formatted(bytes / 1e9, parent, free / 1e9));
         }
     }
@@ -89,7 +89,7 @@ public final class ComparisonWorkspace {
         if (diskFull) {
             throw new ComparisonAborted(
                     Reason.DISK_FULL,
-                    "the run was stopped because the disk of %s was almost full; shorten --warmup or --duration, or choose another disk with --data"
+                    "the run was stopped because the disk of %s was almost full; shorten the run, or choose another disk with --data"
                             .formatted(parent));
         }
         if (interrupted.getAsBoolean() || abort.shuttingDown()) {

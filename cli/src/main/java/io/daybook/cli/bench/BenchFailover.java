@@ -4,9 +4,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.daybook.base.file.Directories;
 import io.daybook.base.seam.HostPort;
-import io.daybook.benchmarks.compare.ComparisonAborted;
-import io.daybook.benchmarks.compare.ComparisonWorkspace;
-import io.daybook.benchmarks.compare.DataDisk;
 import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.failover.FailoverBenchmark;
 import io.daybook.benchmarks.failover.FailoverFault;
@@ -14,15 +11,12 @@ import io.daybook.benchmarks.failover.FailoverPlan;
 import io.daybook.benchmarks.failover.FailoverReport;
 import io.daybook.benchmarks.failover.FailoverSetup;
 import io.daybook.benchmarks.failover.StreamMover;
-import io.daybook.benchmarks.load.VerificationException;
-import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ProgramInfo;
-import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.wire.ProxyLinks;
 import java.io.IOException;
@@ -30,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -132,16 +125,13 @@ final class BenchFailover implements Callable<Integer> {
             description = "keep the servers' logs in this directory, also if the run fails; replaces earlier logs")
     private @Nullable Path logs;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description =
-                    "start the temporary clusters under this directory (default: the system's temporary directory)")
-    private @Nullable Path data;
+    @Mixin
+    private final WorkspaceOption data = new WorkspaceOption();
 
+    /** Ignores the user's client configuration, because the temporary proxies have neither TLS nor tokens. */
     private record ConnectedMover(ProxyLinks links, ProxyCalls calls, String url) implements StreamMover {
         static StreamMover open(HostPort proxy) {
-            ProxyLinks links = new ClientOptions().read().proxies().links();
+            ProxyLinks links = ProxyLinks.plain(() -> null);
             return new ConnectedMover(links, ProxyCalls.forCommand(links), links.url(proxy.toString()));
         }
 
@@ -159,10 +149,9 @@ final class BenchFailover implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         FailoverPlan plan = plan();
-        Path parent = Objects.requireNonNullElse(data, Path.of(System.getProperty("java.io.tmpdir")));
-        requireWritable("--data", parent);
+        data.check();
         if (logs != null) {
-            requireWritable("--logs", Files.exists(logs) ? logs : Directories.create(logs));
+            WorkspaceOption.requireWritable("--logs", Files.exists(logs) ? logs : Directories.create(logs));
         }
         StockRelease kafka = peer == null ? null : PeerOptions.release(StockRelease.Product.KAFKA, stockClassPath);
         FailoverSetup setup =
@@ -171,23 +160,18 @@ final class BenchFailover implements Callable<Integer> {
         if (LoggerFactory.getLogger("org.apache.kafka") instanceof Logger clientLog && !clientLog.isDebugEnabled()) {
             clientLog.setLevel(Level.OFF);
         }
-        FailoverReport report = new FailoverReport();
-        try (ShutdownSignal shutdown = new ShutdownSignal()) {
-            ComparisonWorkspace workspace = new ComparisonWorkspace(parent, shutdown::received);
-            workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            new FailoverBenchmark(plan, setup, workspace, report).run();
-        } catch (ComparisonAborted aborted) {
-            throw BenchCompare.failure(aborted);
-        } catch (VerificationException mismatch) {
-            print(report);
-            throw new CommandFailure(ExitCode.PROBLEMS, "the verification failed: " + mismatch.getMessage(), mismatch);
-        }
-        print(report);
-        return ExitCode.OK;
-    }
-
-    private void print(FailoverReport report) {
-        output.print(new Table<>(FailoverReport.Row.class, report.rows()));
+        return data.run((workspace, shutdown) -> {
+            FailoverReport report = new FailoverReport();
+            try {
+                new FailoverBenchmark(plan, setup, workspace, report).run();
+            } finally {
+                // A late failure must not discard the earlier measurements.
+                if (!report.rows().isEmpty() && !shutdown.received()) {
+                    output.print(new Table<>(FailoverReport.Row.class, report.rows()));
+                }
+            }
+            return ExitCode.OK;
+        });
     }
 
     private FailoverPlan plan() {
@@ -212,12 +196,6 @@ final class BenchFailover implements Callable<Integer> {
     private void rejectUnless(boolean applies, String option, String requirement) {
         if (!applies && spec.commandLine().getParseResult().hasMatchedOption(option)) {
             throw new CommandFailure(ExitCode.USAGE, "%s requires %s".formatted(option, requirement));
-        }
-    }
-
-    private static void requireWritable(String option, Path directory) {
-        if (!(Files.isDirectory(directory) && Files.isWritable(directory))) {
-            throw new CommandFailure(ExitCode.USAGE, "%s %s is not a writable directory".formatted(option, directory));
         }
     }
 }

@@ -1,9 +1,5 @@
 package io.daybook.cli.bench;
 
-import io.daybook.benchmarks.compare.ComparisonAborted;
-import io.daybook.benchmarks.compare.ComparisonWorkspace;
-import io.daybook.benchmarks.compare.DataDisk;
-import io.daybook.benchmarks.load.VerificationException;
 import io.daybook.benchmarks.scale.ScaleBenchmark;
 import io.daybook.benchmarks.scale.ScalePart;
 import io.daybook.benchmarks.scale.ScalePlan;
@@ -14,13 +10,9 @@ import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ProgramInfo;
-import io.daybook.cli.support.ShutdownSignal;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -102,21 +94,18 @@ final class BenchScale implements Callable<Integer> {
             description = "time between the rolling restart and the measurement in the part balance (default: 2min)")
     private Duration settle = Duration.ZERO;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            description =
-                    "start the temporary clusters under this directory (default: the system's temporary directory)")
-    private @Nullable Path data;
+    @Mixin
+    private final WorkspaceOption data = new WorkspaceOption();
 
     @Override
     public Integer call() throws IOException {
         ScalePlan plan = plan();
-        Path parent = Objects.requireNonNullElse(data, Path.of(System.getProperty("java.io.tmpdir")));
-        if (!(Files.isDirectory(parent) && Files.isWritable(parent))) {
-            throw new CommandFailure(ExitCode.USAGE, "--data %s is not a writable directory".formatted(parent));
-        }
-        ScaleReport report = run(plan, parent);
+        data.check();
+        ScaleReport report = data.run((workspace, shutdown) -> {
+            try (BenchProgress progress = new BenchProgress(shutdown)) {
+                return new ScaleBenchmark(plan, ProgramInfo.MAIN_CLASS, Connection::init, workspace, progress).run();
+            }
+        });
         if (!report.rows().isEmpty()) {
             output.print(new Table<>(ScaleReport.Row.class, report.rows()));
         }
@@ -133,19 +122,6 @@ final class BenchScale implements Callable<Integer> {
                             .formatted(String.join(", ", report.failedParts())));
         }
         return ExitCode.OK;
-    }
-
-    private static ScaleReport run(ScalePlan plan, Path parent) throws IOException {
-        try (ShutdownSignal shutdown = new ShutdownSignal();
-                BenchProgress progress = new BenchProgress(shutdown)) {
-            ComparisonWorkspace workspace = new ComparisonWorkspace(parent, shutdown::received);
-            workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            return new ScaleBenchmark(plan, ProgramInfo.MAIN_CLASS, Connection::init, workspace, progress).run();
-        } catch (ComparisonAborted aborted) {
-            throw BenchCompare.failure(aborted);
-        } catch (VerificationException mismatch) {
-            throw new CommandFailure(ExitCode.PROBLEMS, "the verification failed: " + mismatch.getMessage(), mismatch);
-        }
     }
 
     private ScalePlan plan() {
