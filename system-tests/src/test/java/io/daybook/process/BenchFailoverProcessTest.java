@@ -57,8 +57,14 @@ final class BenchFailoverProcessTest {
                     List.of("kill", "kill-restart", "hang", "hang-with-bookie", "bookie-kill", "pause", "pause-all"));
             Collections.shuffle(faults, new Random(seed));
 
-            assertThat(bench("--only", String.join(",", faults), "--repeat-for", duration(), "--warmup", "0s"))
-                    .isNotEmpty();
+            // Only the full load keeps several appends of a stream in flight, which a fault could reorder.
+            List<JsonNode> rows = bench(
+                    "--only", String.join(",", faults), "--repeat-for", duration(), "--warmup", "0s", "--full-load");
+
+            assertThat(rows).extracting(row -> row.path("fault").asText()).hasSameElementsAs(faults);
+            assertThat(rows)
+                    .filteredOn(row -> row.path("fault").asText().matches("(kill|hang).*"))
+                    .allMatch(row -> row.path("moved").asInt() > 0);
         });
     }
 
@@ -77,9 +83,21 @@ final class BenchFailoverProcessTest {
 
             assertThat(busy).allMatch(Process::isAlive);
             assertThat(rows.get(0).path("evictions").asInt(-1)).as("evictions").isBetween(0, 2);
+            // The row omits evictions during the start of the load, although they prevent later ones.
+            assertThat(proxyLogs())
+                    .filteredOn(line -> line.contains("evicted the proxy at"))
+                    .hasSizeBetween(rows.get(0).path("evictions").asInt(), 2);
         } finally {
             busy.forEach(Process::destroyForcibly);
         }
+    }
+
+    private List<String> proxyLogs() throws IOException {
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            lines.addAll(Files.readAllLines(directory.resolve("daybook/proxy-" + i + ".log")));
+        }
+        return lines;
     }
 
     private static String duration() {
