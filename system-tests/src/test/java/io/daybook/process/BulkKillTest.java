@@ -51,7 +51,7 @@ class BulkKillTest {
     void keepsEveryAcknowledgedEntryThroughManyKills() {
         // A kill takes about four seconds.
         int kills = NumberProperty.asInt(
-                "daybook.kills", Math.max(20, (int) Soak.share(7).toSeconds() / 4));
+                "daybook.kills", Math.max(20, (int) Soak.share(6).toSeconds() / 4));
         Soak.once("BulkKillTest", seed -> run(seed, kills));
     }
 

@@ -99,7 +99,7 @@ class KillTest {
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void survivesManyKills() {
         // A kill takes about two seconds.
-        Soak.once("KillTest", seed -> run(seed, 1 + (int) Soak.share(7).toSeconds() / 2));
+        Soak.once("KillTest", seed -> run(seed, 1 + (int) Soak.share(6).toSeconds() / 2));
     }
 
     private void run(long seed, int kills) throws Exception {
