@@ -79,9 +79,9 @@ final class DaybookSubject implements FailoverSubject {
 
     @Override
     public void create(LoadSession session) {
-        nativeLogs().forEach(log -> direct.create(log.name()));
+        session.forEach(nativeLogs(), log -> direct.async().create(log.name()));
         kafka.create(session);
-        logs().values().stream().flatMap(List::stream).forEach(log -> layout.add(log.name()));
+        session.forEach(logs().values().stream().flatMap(List::stream).toList(), log -> layout.add(log.name()));
     }
 
     @Override

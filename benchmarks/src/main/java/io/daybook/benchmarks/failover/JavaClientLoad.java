@@ -14,11 +14,12 @@ import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /** Writes and consumes streams with the Java proxy client at its default settings. For use by one thread. */
 final class JavaClientLoad {
@@ -45,15 +46,15 @@ final class JavaClientLoad {
     }
 
     void start(List<CheckedLog> logs, boolean fullLoad) {
-        Map<CheckedLog, StreamWriter> writers = new HashMap<>();
-        for (int i = 0; i < logs.size(); i++) {
-            CheckedLog log = logs.get(i);
-            Daybook client = clients.get(FailoverCluster.entryProxy(i));
-            writers.put(log, client.async().openWriter(log.name()).join());
-            if (log.isConsumed()) {
-                consume(client, log);
-            }
-        }
+        Function<CheckedLog, Daybook> clientOf = log -> clients.get(FailoverCluster.entryProxy(logs.indexOf(log)));
+        Map<CheckedLog, StreamWriter> writers = new ConcurrentHashMap<>();
+        session.forEach(
+                logs,
+                log -> clientOf.apply(log)
+                        .async()
+                        .openWriter(log.name())
+                        .thenAccept(writer -> writers.put(log, writer)));
+        logs.stream().filter(CheckedLog::isConsumed).forEach(log -> consume(clientOf.apply(log), log));
         session.startWriters(
                 logs,
                 fullLoad ? FULL_LOAD_WINDOW : 1,

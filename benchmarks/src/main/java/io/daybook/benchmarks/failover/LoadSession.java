@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
@@ -33,6 +34,7 @@ public final class LoadSession implements AutoCloseable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration STALL_TIMEOUT = Duration.ofMinutes(3);
     private static final int RECORDS_TO_RESUME = 3;
+    private static final int REQUEST_PARALLELISM = 32;
 
     private final Clock clock;
     private final BooleanSupplier aborted;
@@ -175,6 +177,23 @@ public final class LoadSession implements AutoCloseable {
             runFor(POLL_INTERVAL);
         }
         checkNotFailed();
+    }
+
+    /** Runs a request for each item, several concurrently, and waits for all. An abort ends the wait. */
+    <T> void forEach(List<T> items, Function<T, CompletableFuture<?>> request) {
+        Deque<CompletableFuture<?>> inFlight = new ArrayDeque<>();
+        for (T item : items) {
+            if (inFlight.size() == REQUEST_PARALLELISM) {
+                join(inFlight.remove());
+            }
+            inFlight.add(request.apply(item));
+        }
+        inFlight.forEach(this::join);
+    }
+
+    private void join(CompletableFuture<?> request) {
+        await(request::isDone, () -> "a request that prepares the streams has not completed");
+        request.join();
     }
 
     /** Waits until, on every log, records that are sent after this call are acknowledged, delivered and committed. */

@@ -1,38 +1,35 @@
 package io.daybook.benchmarks.failover;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the owners of the benchmark's streams from the metadata, and moves streams. For use by one thread. */
 final class OwnerLayout {
-    private static final int MOVE_PARALLELISM = 32;
-
     private final Daybook direct;
     private final Function<HostPort, StreamMover> movers;
-    private final Map<String, StreamId> ids = new HashMap<>();
-    private String lastMoveFailure = "none";
+    private final Map<String, StreamId> ids = new ConcurrentHashMap<>();
+    private volatile String lastMoveFailure = "none";
 
     OwnerLayout(Daybook direct, Function<HostPort, StreamMover> movers) {
         this.direct = direct;
         this.movers = movers;
     }
 
-    void add(String stream) {
-        ids.put(stream, direct.open(stream).id());
+    CompletableFuture<Void> add(String stream) {
+        return direct.async().open(stream).thenAccept(opened -> ids.put(stream, opened.id()));
     }
 
     /** Returns the owner of each stream that has one, including the streams of Kafka's groups. */
@@ -65,16 +62,17 @@ final class OwnerLayout {
 
     /** Moves streams until each has the wanted owner, and returns whether they all had it already. */
     boolean arrange(Map<String, HostPort> wanted, LoadSession session) {
-        if (moveMisplaced(wanted)) {
+        if (moveMisplaced(wanted, session)) {
             return true;
         }
         session.await(
-                () -> moveMisplaced(wanted), () -> "streams have not moved; the last failure: " + lastMoveFailure);
+                () -> moveMisplaced(wanted, session),
+                () -> "streams have not moved; the last failure: " + lastMoveFailure);
         return false;
     }
 
     /** Tries once to move each misplaced stream, and returns true if there was none. */
-    private boolean moveMisplaced(Map<String, HostPort> wanted) {
+    private boolean moveMisplaced(Map<String, HostPort> wanted, LoadSession session) {
         Map<String, StreamOwner> owners = owners();
         Map<HostPort, List<String>> misplaced = new HashMap<>();
         wanted.forEach((stream, proxy) -> {
@@ -82,29 +80,20 @@ final class OwnerLayout {
                 misplaced.computeIfAbsent(proxy, absent -> new ArrayList<>()).add(stream);
             }
         });
-        misplaced.forEach(this::move);
+        misplaced.forEach((proxy, streams) -> move(proxy, streams, session));
         return misplaced.isEmpty();
     }
 
-    private void move(HostPort proxy, List<String> streams) {
+    private void move(HostPort proxy, List<String> streams, LoadSession session) {
         try (StreamMover mover = movers.apply(proxy)) {
-            Deque<CompletableFuture<?>> moves = new ArrayDeque<>();
-            for (String stream : streams) {
-                if (moves.size() == MOVE_PARALLELISM) {
-                    awaitMove(moves.remove());
-                }
-                moves.add(mover.move(stream));
-            }
-            moves.forEach(this::awaitMove);
-        }
-    }
-
-    private void awaitMove(CompletableFuture<?> move) {
-        try {
-            move.join();
-        } catch (CompletionException refused) {
-            // A proxy refuses while the stream is changing hands, or while it cannot yet reach a restarted peer.
-            lastMoveFailure = String.valueOf(refused.getCause());
+            session.forEach(
+                    streams,
+                    stream -> mover.move(stream).thenApply(moved -> true).exceptionally(refused -> {
+                        // A proxy refuses while the stream is changing hands, or while it cannot yet reach a restarted
+                        // peer.
+                        lastMoveFailure = String.valueOf(Futures.cause(refused));
+                        return false;
+                    }));
         }
     }
 }

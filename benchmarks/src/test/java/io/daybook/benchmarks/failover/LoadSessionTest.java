@@ -9,6 +9,7 @@ import io.daybook.benchmarks.load.VerificationException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,19 @@ final class LoadSessionTest {
             assertThatThrownBy(session::awaitResumed).hasMessageContaining("is stalled");
             assertThat(log.committed()).isEqualTo(10);
         }
+    }
+
+    @Test
+    void anAbortEndsTheRequestsThatPrepareManyStreams() {
+        AtomicLong started = new AtomicLong();
+        try (LoadSession session = new LoadSession(SystemClock.INSTANCE, () -> started.get() > 1)) {
+            assertThatThrownBy(() -> session.forEach(CheckedLog.numbered("many", 100, false), log -> {
+                        started.incrementAndGet();
+                        return new CompletableFuture<>();
+                    }))
+                    .isInstanceOf(CancellationException.class);
+        }
+        assertThat(started).hasValueLessThan(100);
     }
 
     private static void assertFails(LoadSession.Appender appender, String message) {
