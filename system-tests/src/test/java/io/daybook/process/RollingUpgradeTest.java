@@ -108,7 +108,7 @@ class RollingUpgradeTest {
                 return;
             }
             long began = System.nanoTime();
-            append.apply(completed.get()).whenComplete((result, failure) -> {
+            CompletableFuture.completedFuture(completed.get()).thenCompose(number -> append.apply(number).thenRun(() -> {})).whenComplete((result, failure) -> {
                 if (failure != null) {
                     ended.completeExceptionally(failure);
                     return;
@@ -179,7 +179,7 @@ class RollingUpgradeTest {
             }
 
             finished = true;
-            loads.forEach(load -> load.ended.join());
+            loads.forEach(load -> assertThat(load.ended).as(load.stream).succeedsWithin(STEP_TIMEOUT));
             oldClient.process().getOutputStream().close();
             assertThat(oldClient.exitCode()).as(oldClient.errors()).isZero();
             report(loads.stream().mapToLong(load -> verify(client, load)).sum());
@@ -203,7 +203,7 @@ class RollingUpgradeTest {
             client.create(
                     stream,
                     i < 2 ? StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)) : StreamConfig.DEFAULT);
-            StreamWriter writer = client.async().openWriter(stream).join();
+            StreamWriter writer = client.async().openWriter(stream).orTimeout(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
             new Load(stream, number -> writer.append(LogRecord.of(text(number)))).next();
         }
         new Load("old-client", number -> {
@@ -226,7 +226,7 @@ class RollingUpgradeTest {
     /** Restarts one server, waits until the cluster is healthy and all streams advance, and returns the status. */
     private String restart(String action, Server server, boolean current) throws IOException, InterruptedException {
         step = action + " " + server.name;
-        steps.add(step);
+        steps.add(step);System.out.println(step);
         server.restart(current);
         return awaitHealthy();
     }

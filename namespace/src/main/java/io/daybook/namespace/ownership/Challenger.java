@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
 /**
- * Challenges and evicts other processes. The metadata store is the witness: a process that can still write its registration stays,
- * whoever fails to reach it. The protocol is described in docs/failover.md.
+ * Challenges and evicts other processes. The metadata store is the witness: a process that can still write its registration is not evicted,
+ * even if no peer can reach it. The protocol is described in docs/failover.md.
  *
  * <p>Thread safety: confined to the loop.
  */
@@ -23,7 +23,7 @@ final class Challenger {
     /** A process that no longer listens has almost certainly ended, so it gets only this part of its response timeout. */
     private static final int ABSENT_WAIT_PERCENT = 30;
 
-    /** If the last read takes longer, the store has stalled, and may have delayed the response too. */
+    /** If the last read takes longer, the store has stalled, and may also have delayed the response of a silent process. */
     private static final Duration READ_TIME_MAX = Duration.ofMillis(500);
 
     private final MetaStore store;
@@ -53,7 +53,7 @@ final class Challenger {
             BooleanSupplier permitted = () -> connection == store.connectionId() && stillSuspected.getAsBoolean();
             return flag(path, record, node.version(), silent)
                     .thenCompose(version -> Async.delay(loop, wait)
-                            .thenCompose(waited -> evict(path, node.createdTransaction(), version, permitted)))
+                            .thenCompose(waited -> evict(path, node.createdTransaction(), version, silent, permitted)))
                     .recoverWith(MetaException.class, failure -> switch (failure.kind()) {
                         // Another observer was faster.
                         case BAD_VERSION, NO_NODE -> loop.completed(Verdict.SKIPPED);
@@ -74,15 +74,11 @@ final class Challenger {
     }
 
     /** The read shows that the store still commits writes, and that the node is not a later one, whose versions start at 0 again. */
-    private Promise<Verdict> evict(String path, long createdTransaction, int version, BooleanSupplier permitted) {
+    private Promise<Verdict> evict(String path, long createdTransaction, int version, boolean silent, BooleanSupplier permitted) {
         Deadline prompt = Deadline.after(loop.clock(), READ_TIME_MAX);
         return store.getLinearizable(path, loop).thenCompose(node -> {
-            if (node == null
-                    || node.createdTransaction() != createdTransaction
-                    || prompt.expired(loop.clock())
-                    || !permitted.getAsBoolean()) {
-                return loop.completed(Verdict.ABANDONED);
-            }
+if (node == null || node.createdTransaction() != createdTransaction || !permitted.getAsBoolean()) { return loop.completed(Verdict.ABANDONED); }
+if (silent && prompt.expired(loop.clock())) { return loop.completed(node.version() == version ? Verdict.ABANDONED : Verdict.ALIVE); }
             return store.delete(path, version, loop)
                     .thenApply(deleted -> Verdict.EVICTED)
                     .recoverWith(MetaException.class, failure -> switch (failure.kind()) {

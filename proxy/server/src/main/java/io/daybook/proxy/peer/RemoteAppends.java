@@ -48,7 +48,7 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
         CompletableFuture<AppendResult> result = new CompletableFuture<>();
         loop.execute(() -> {
             if (terminalFailure != null) {
-                result.completeExceptionally(terminalFailure);
+                result.completeExceptionally(unsent(terminalFailure));
                 return;
             }
             AppendRequest.Builder request = Messages.append(records, options);
@@ -64,6 +64,12 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
         });
         return result;
     }
+
+/** An append after the end of the call was never sent, whatever has become of the earlier ones. */
+private static StreamException unsent(StreamException end) {
+return end instanceof StreamException.Unavailable unavailable && end.outcome() == Outcome.UNKNOWN && !unavailable.isFinal()
+ ? new StreamException.Unavailable(Outcome.NOT_APPLIED, String.valueOf(end.getMessage()), end) : end;
+}
 
     @Override
     public void onNext(AppendResponse response) {

@@ -138,7 +138,7 @@ final class OwnerRouter {
                 if (isMisrouted(remoteFailure)) {
                     owners.forget(target.name(), owner);
                 }
-                if (address.equals(target.unreachableProxy())) {
+                if (address.equals(target.unreachableProxy()) && !hasMoved(remoteFailure)) {
                     // The request has already waited for this owner.
                     return CompletableFuture.failedFuture(wasNotServed(remoteFailure) ? failure : remoteFailure);
                 }
