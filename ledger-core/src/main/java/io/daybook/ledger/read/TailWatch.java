@@ -461,23 +461,25 @@ final class TailWatch {
     }
 
     /**
-     * Chooses the bookie to poll next, and returns its index in the write set of {@code entry}. Bookies that failed
-     * recently come last, and the bookie of this round's first poll is skipped.
+     * Chooses the bookie to poll next, and returns its index in the write set of {@code entry}. The bookie with the
+     * lowest penalty comes first, and the bookie of this round's first poll is skipped.
      */
     private int next(Fragment fragment, long entry) {
         int copies = replication.writeQuorum();
-        int lastResort = -1;
-        for (int i = 0; i < copies; i++) {
+        int best = -1;
+        long lowestPenalty = Long.MAX_VALUE;
+        for (int i = 0; i < copies && lowestPenalty > 0; i++) {
             int replica = (nextReplica + i) % copies;
             BookieId bookie = bookie(fragment, entry, replica);
             if (pollsInFlight == 0 || firstPoll == null || !bookie.equals(firstPoll.bookie)) {
-                if (!clientLoop.replicas().isAvoided(bookie)) {
-                    return replica;
+                long penalty = clientLoop.replicas().penalty(bookie);
+                if (penalty < lowestPenalty) {
+                    lowestPenalty = penalty;
+                    best = replica;
                 }
-                lastResort = lastResort < 0 ? replica : lastResort;
             }
         }
-        return lastResort;
+        return best;
     }
 
     private BookieId bookie(Fragment fragment, long entry, int replica) {

@@ -45,7 +45,7 @@ public final class ClientLoop {
     /** The maximum factor by which repeated failures lengthen a bookie's quarantine. */
     private static final int QUARANTINE_GROWTH = 4;
 
-    /** How long a bookie may send nothing while a response is due, before reads and placement prefer others. */
+    /** How long a bookie may send nothing while a response is due, before queries and placement do without it. */
     private static final Duration SILENCE_MAX = Duration.ofSeconds(1);
 
     private final Loop loop;
@@ -106,7 +106,9 @@ public final class ClientLoop {
         this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
         this.lacRateLimiter = new LacAnnouncer.RateLimiter(loop);
         this.replicas = new ReplicaSelector(
-                slowBookies, this::isSilent, config.hedgeDelay().toNanos());
+                slowBookies,
+                connections.bookies()::silentNanos,
+                config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
     }
 

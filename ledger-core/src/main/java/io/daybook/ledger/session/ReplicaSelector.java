@@ -7,14 +7,14 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.placement.Quarantine;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the order in which the replicas of an entry are read, and decides when to send a speculative (hedged) read to
  * a second bookie.
  *
- * <p><b>Order.</b> Bookies that are silent, or recently failed or were slow, come last. Consecutive entries are grouped into
+ * <p><b>Order.</b> Bookies that recently failed or were slow come after the others, and silent ones come last. Consecutive entries are grouped into
  * <i>runs</i> of a few megabytes. All entries of a run are read from the same bookies if possible, so that their disks
  * read sequentially.
  *
@@ -31,6 +31,9 @@ public final class ReplicaSelector {
 
     private static final long DELAY_MIN_NANOS = 2_000_000;
 
+    /** A bookie counts as silent after the maximum hedge delay, or after this time if that is shorter. */
+    private static final long SILENCE_MAX_NANOS = 1_000_000_000;
+
     /** On average, one read in this many may be hedged. */
     static final int READS_PER_HEDGE = 20;
 
@@ -38,7 +41,7 @@ public final class ReplicaSelector {
     public static final int BURST = 10;
 
     private final Quarantine slow;
-    private final Predicate<BookieId> silent;
+    private final ToLongFunction<BookieId> silentNanos;
     private final long delayMaxNanos;
     private final Latencies singleEntryLatencies = new Latencies();
     private final Latencies multiEntryLatencies = new Latencies();
@@ -48,18 +51,27 @@ public final class ReplicaSelector {
      * Creates the selector.
      *
      * @param slow the bookies that recently failed or were slow
-     * @param silent tests whether a bookie appears to hang
+     * @param silentNanos returns for how long a bookie has sent nothing although a response was due
      * @param delayMaxNanos the maximum hedge delay, which also applies until enough latencies are known
      */
-    ReplicaSelector(Quarantine slow, Predicate<BookieId> silent, long delayMaxNanos) {
+    ReplicaSelector(Quarantine slow, ToLongFunction<BookieId> silentNanos, long delayMaxNanos) {
         this.slow = slow;
-        this.silent = silent;
+        this.silentNanos = silentNanos;
         this.delayMaxNanos = delayMaxNanos;
     }
 
     /** Returns whether reads should try {@code bookie} last. */
     public boolean isAvoided(BookieId bookie) {
-        return slow.contains(bookie) || silent.test(bookie);
+        return penalty(bookie) > 0;
+    }
+
+    /**
+     * Returns 0 for a healthy bookie, and a higher value the later a bookie should be tried. Under load all bookies can
+     * count as slow, so silence must weigh more.
+     */
+    public long penalty(BookieId bookie) {
+        long silence = silentNanos.applyAsLong(bookie);
+        return (silence >= Math.min(delayMaxNanos, SILENCE_MAX_NANOS) ? silence : 0) + (slow.contains(bookie) ? 1 : 0);
     }
 
     /**
@@ -79,15 +91,18 @@ public final class ReplicaSelector {
         int copies = replication.writeQuorum();
         BookieId[] order = new BookieId[copies];
         int preferred = preferred(ledger, replication, entry, entryBytes);
-        int good = 0;
-        int bad = copies;
+        long[] penalties = new long[copies];
         for (int i = 0; i < copies; i++) {
             BookieId bookie = fragment.bookies().get(replication.slot(entry, (preferred + i) % copies));
-            if (isAvoided(bookie)) {
-                order[--bad] = bookie;
-            } else {
-                order[good++] = bookie;
+            long penalty = penalty(bookie);
+            // A stable insertion sort, which reads each penalty once, because other loops change them.
+            int at = i;
+            for (; at > 0 && penalties[at - 1] > penalty; at--) {
+                order[at] = order[at - 1];
+                penalties[at] = penalties[at - 1];
             }
+            order[at] = bookie;
+            penalties[at] = penalty;
         }
         return new Search(order, multiEntry);
     }

@@ -9,7 +9,9 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.placement.Quarantine;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class ReplicaSelectorTest {
@@ -17,7 +19,9 @@ final class ReplicaSelectorTest {
     private static final List<BookieId> BOOKIES = List.of(new BookieId("a"), new BookieId("b"), new BookieId("c"));
 
     private final Quarantine slow = new Quarantine(new SimWorld(1).node("n").clock(), Duration.ofSeconds(5));
-    private final ReplicaSelector replicas = new ReplicaSelector(slow, bookie -> false, 200 * MILLI);
+    private final Map<BookieId, Long> silentNanos = new HashMap<>();
+    private final ReplicaSelector replicas =
+            new ReplicaSelector(slow, bookie -> silentNanos.getOrDefault(bookie, 0L), 200 * MILLI);
 
     private ReplicaSelector.Search search(long entry, boolean several) {
         return replicas.search(
@@ -45,6 +49,28 @@ final class ReplicaSelectorTest {
         assertThat(List.of(next(search), next(search))).doesNotContain(best);
         assertThat(next(search)).isEqualTo(best);
         assertThat(search.next(0)).isNull();
+    }
+
+    @Test
+    void triesSlowBookiesBeforeSilentOnesAndTheLongestSilenceLast() {
+        BOOKIES.forEach(bookie -> slow.add(bookie, "slow"));
+        silentNanos.put(BOOKIES.get(0), 300 * MILLI);
+        silentNanos.put(BOOKIES.get(2), 900 * MILLI);
+
+        ReplicaSelector.Search search = search(0, false);
+
+        assertThat(List.of(next(search), next(search), next(search)))
+                .containsExactly(BOOKIES.get(1), BOOKIES.get(0), BOOKIES.get(2));
+    }
+
+    @Test
+    void avoidsABookieOnceItHasBeenSilentForTheMaximumHedgeDelay() {
+        BookieId best = next(search(0, false));
+        silentNanos.put(best, 199 * MILLI);
+        assertThat(next(search(0, false))).isEqualTo(best);
+
+        silentNanos.put(best, 200 * MILLI);
+        assertThat(next(search(0, false))).isNotEqualTo(best);
     }
 
     @Test
