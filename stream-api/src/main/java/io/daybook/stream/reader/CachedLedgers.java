@@ -108,6 +108,16 @@ final class CachedLedgers implements LedgerOpener {
         });
     }
 
+    /**
+     * Rereads the metadata and the LAC of a ledger, and returns a reader that the caller must close. Completes with null
+     * if the kept reader has ended or its ledger is closed, because such a reader no longer checks the metadata.
+     */
+    Promise<@Nullable LedgerReader> openRefreshed(LedgerId ledger) {
+        return shared(ledger)
+                .thenCompose(reader -> loop.<Long>adopt(reader.readLastAddConfirmed())
+                        .<@Nullable LedgerReader>thenApply(confirmed -> reader.closed() ? null : reader.duplicate()));
+    }
+
     private void forget(LedgerId ledger) {
         Promise<LedgerReader> reader = readers.remove(ledger);
         if (reader != null) {

@@ -214,6 +214,8 @@ final class CachedStream {
         final Promise<Tail> result = loop.promise();
         private boolean askedStore;
         private boolean askingBookies;
+        // The metadata that the bookies could not confirm.
+        private @Nullable StreamMetadata unconfirmed;
 
         void askBookies() {
             StreamMetadata known = bestKnown();
@@ -227,6 +229,7 @@ final class CachedStream {
                     if (tail != null) {
                         result.complete(tail);
                     } else {
+                        unconfirmed = known;
                         askStore();
                     }
                 });
@@ -263,13 +266,14 @@ final class CachedStream {
                 return loop.completed(
                         Tail.of(fresh, fresh.endOfEnded(), fresh.tail().txid(), Map.of()));
             }
-            if (slowConfirmations > 0) {
-                return TailQuery.run(handle, client, loop, TIMEOUT);
+            if (slowConfirmations > 0 || fresh.equals(unconfirmed)) {
+                return TailQuery.runFrom(fresh, ledgers, handle, client, loop, TIMEOUT);
             }
             return Async.withTimeout(loop, SECOND_WAY_DELAY, "asking the bookies", confirm(fresh))
                     .recover(TimeoutException.class, slow -> null)
-                    .thenCompose(
-                            tail -> tail != null ? loop.completed(tail) : TailQuery.run(handle, client, loop, TIMEOUT));
+                    .thenCompose(tail -> tail != null
+                            ? loop.completed(tail)
+                            : TailQuery.runFrom(fresh, ledgers, handle, client, loop, TIMEOUT));
         }
     }
 

@@ -112,6 +112,36 @@ public final class TailQuery {
         return query.result;
     }
 
+    /**
+     * Starts a query from metadata that has just been read and has an open segment. It uses the cached reader of that
+     * segment if possible, which saves most requests to the metadata store.
+     */
+    static Promise<Tail> runFrom(
+            StreamMetadata fresh,
+            CachedLedgers cached,
+            StreamMetadataHandle metadataHandle,
+            LedgerClient ledgers,
+            Loop loop,
+            Duration timeout) {
+        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, false);
+        query.startFrom(fresh, cached);
+        return query.result;
+    }
+
+    private void startFrom(StreamMetadata fresh, CachedLedgers cached) {
+        lastTxid = fresh.tail().txid();
+        List<SegmentInfo> openSegments = fresh.unended();
+        Futures.whenDone(cached.openRefreshed(openSegments.get(0).ledger()), loop, (reader, failure) -> {
+            if (failure != null) {
+                retry(failure);
+            } else if (reader == null) {
+                querySegments(fresh, openSegments, fresh.endOfEnded());
+            } else {
+                onConfirmed(fresh, openSegments, fresh.endOfEnded(), reader, reader.lastAddConfirmed());
+            }
+        });
+    }
+
     private void start() {
         Futures.whenDone(metadataHandle.read(deadline), loop, (metadata, failure) -> {
             if (metadata == null) {
@@ -143,20 +173,28 @@ public final class TailQuery {
                         return;
                     }
                     Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, lacFailure) -> {
-                        // A recovered ledger is closed without an end marker, and may be empty. The stream continues in
-                        // the next segment.
-                        List<SegmentInfo> remaining = reader.closed() ? following(openSegments) : List.of();
                         if (confirmed == null) {
                             reader.close();
                             retry(lacFailure);
-                        } else if (confirmed < 0) {
-                            reader.close();
-                            querySegments(metadata, remaining, end);
                         } else {
-                            readLast(metadata, openSegments, remaining, reader, confirmed);
+                            onConfirmed(metadata, openSegments, end, reader, confirmed);
                         }
                     });
                 });
+    }
+
+    /** Continues with the LAC of the first open segment, and closes its reader. */
+    private void onConfirmed(
+            StreamMetadata metadata, List<SegmentInfo> openSegments, long end, LedgerReader reader, long confirmed) {
+        // A recovered ledger is closed without an end marker, and may be empty. The stream continues in the next
+        // segment.
+        List<SegmentInfo> remaining = reader.closed() ? following(openSegments) : List.of();
+        if (confirmed < 0) {
+            reader.close();
+            querySegments(metadata, remaining, end);
+        } else {
+            readLast(metadata, openSegments, remaining, reader, confirmed);
+        }
     }
 
     /**
