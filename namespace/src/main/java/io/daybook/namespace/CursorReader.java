@@ -65,7 +65,7 @@ public final class CursorReader implements StreamReader {
     private static CompletableFuture<CursorReader> openAt(
             LogStream stream, StreamCursor cursor, ConsumerOptions options) {
         CompletableFuture<CursorReader> opened = Waiting.map(
-                stream.openReader(StartPosition.offset(cursor.offset()), options.reader()),
+                stream.openReader(StartPosition.offsetIn(stream.id(), cursor.offset()), options.reader()),
                 reader -> new CursorReader(stream, cursor, reader, options),
                 CursorReader::close);
         opened.whenComplete((reader, failure) -> {

@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +81,14 @@ public record StartPosition(
     public static StartPosition token(PositionToken token) {
         return new StartPosition(Kind.TOKEN, token.offset(), token);
     }
+
+/**
+ * Returns an offset that is known to belong to a stream, as a token without hints.
+ *
+ * @hidden
+ */
+@Internal
+public static StartPosition offsetIn(StreamId stream, long offset) { return token(new PositionToken(stream, offset, 0, 0)); }
 
     /**
      * Returns the position of the first record that was appended at or after a time, or the tail if there is none.

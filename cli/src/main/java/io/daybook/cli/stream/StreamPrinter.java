@@ -153,7 +153,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                         "resuming cursor %s at offset %d; the start position applies only to a new cursor%n",
                         name, consumed.offset());
             }
-            print(namespace, StartPosition.offset(consumed.offset()), end);
+            print(namespace, StartPosition.offsetIn(found.id(), consumed.offset()), end);
         }
     }
 
@@ -209,7 +209,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                         disconnected = false;
                         System.err.println("the cluster is available again; resuming at offset " + reader.offset());
                     }
-                    position = StartPosition.offset(reader.offset());
+                    position = StartPosition.token(reader.position());
                     if (reader.offset() >= end) {
                         return;
                     }

@@ -103,7 +103,7 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
         return Futures.own(
-                stream.openReader(StartPosition.offset(consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
+                stream.openReader(StartPosition.offsetIn(stream.id(), consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
                         .thenCompose(reader ->
                                 reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
                         .thenApply(StreamSummary::firstTimestamp));

@@ -172,7 +172,7 @@ final class ProxyReader implements StreamReader {
     private void restartAtOffset(ProxyConnection proxy) {
         cancelSession();
         discardChunks();
-        nextSessionStart = StartPosition.offset(offset);
+        nextSessionStart = StartPosition.offsetIn(stream.id(), offset);
         endOfStream = false;
         failure = null;
         connect(proxy);
@@ -194,7 +194,7 @@ final class ProxyReader implements StreamReader {
     }
 
     private void onChunk(ReadChunk received, Session source) {
-        nextSessionStart = StartPosition.offset(received.next());
+        nextSessionStart = StartPosition.offsetIn(stream.id(), received.next());
         endOfStream = received.endOfStream();
         if (!opened.isDone()) {
             offset = received.next();

@@ -75,7 +75,7 @@ record ResumePoint(@Nullable StartPosition start, boolean reconnects, IdFormat f
             long next = Math.addExact(Long.parseLong(parts.group(1)), 1);
             return parts.group(2) == null
                     ? StartPosition.offset(next)
-                    : StartPosition.token(new PositionToken(StreamId.parse(parts.group(2)), next, 0, 0));
+                    : StartPosition.offsetIn(StreamId.parse(parts.group(2)), next);
         } catch (IllegalArgumentException | ArithmeticException outOfRange) {
             throw malformed(name, id);
         }
