@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class Committer {
     private static final Logger LOG = LoggerFactory.getLogger(Committer.class);
 
-    /** How long auto-commits may fail. If only this consumer is cut off, another one has the cursor meanwhile. */
+    /** How long auto-commits may fail unreported. If only this consumer is cut off, another one has the cursor meanwhile. */
     private static final Duration OUTAGE_MAX = Duration.ofMinutes(2);
 
     private final StreamCursor cursor;
@@ -51,6 +51,9 @@ final class Committer {
     /** When the current series of repeated failures began. */
     private volatile long outageStartNanos;
 
+    /** The repeated failure that a read has reported last. */
+    private volatile @Nullable Failure reportedOutage;
+
     private record Failure(long offset, RuntimeException cause, boolean repeated, long nanos) {}
 
     Committer(StreamCursor cursor, ConsumerOptions options, Clock clock) {
@@ -74,8 +77,8 @@ final class Committer {
     }
 
     /**
-     * Throws if the cursor was lost or a background commit has failed. A failed commit is reported only once,
-     * but an outage that has lasted too long is reported until a commit succeeds.
+     * Throws if the cursor was lost or a background commit has failed. A failed commit is reported only once, so
+     * the application decides whether to continue.
      */
     void check() {
         StreamException lost = loss;
@@ -88,12 +91,13 @@ final class Committer {
         }
         if (!failure.repeated()) {
             throwUnreported();
-        } else if (failure.nanos() - outageStartNanos >= OUTAGE_MAX.toNanos() && failure.offset() > cursor.offset()) {
-            // Schedules the next attempt, which the failing read will not do.
-            markProcessed(failure.offset());
+        } else if (failure.nanos() - outageStartNanos >= OUTAGE_MAX.toNanos()
+                && failure.offset() > cursor.offset()
+                && !failure.equals(reportedOutage)) {
+            reportedOutage = failure;
             throw new StreamException.Unavailable(
                     StreamException.Outcome.UNKNOWN,
-                    "commits of cursor '%s' have failed for %d minutes, so another consumer may hold it; reads fail until a commit succeeds: %s"
+                    "commits of cursor '%s' have failed for %d minutes, so another consumer may hold it; close the reader, or read again to continue: %s"
                             .formatted(
                                     cursor.name(),
                                     OUTAGE_MAX.toMinutes(),
@@ -192,7 +196,8 @@ final class Committer {
 
     private void onFailure(Failure failure) {
         Failure earlier = unreportedFailure;
-        if (failure.repeated() && earlier == null) {
+        // The cursor retries a write by itself, so an outage can end without a successful commit.
+        if (failure.repeated() && (earlier == null || earlier.offset() <= cursor.offset())) {
             outageStartNanos = failure.nanos();
             LOG.warn(
                     "reading continues, and the auto-commit will be repeated: {}",

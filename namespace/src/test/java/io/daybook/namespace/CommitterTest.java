@@ -77,7 +77,7 @@ class CommitterTest {
     }
 
     @Test
-    void failsReadsAfterTwoMinutesOfFailuresUntilCommitSucceeds() {
+    void failsOneReadPerFailedCommitAfterTwoMinutes() {
         Committer automatic = failAutoCommit();
         now = Duration.ofSeconds(119);
         automatic.flush();
@@ -86,6 +86,9 @@ class CommitterTest {
         now = Duration.ofSeconds(120);
         automatic.flush();
         assertThatThrownBy(automatic::check).hasCause(OUTAGE);
+        assertThatCode(automatic::check).as("the reader remains usable").doesNotThrowAnyException();
+        now = Duration.ofSeconds(150);
+        automatic.flush();
         assertThatThrownBy(automatic::check).isInstanceOf(StreamException.Unavailable.class);
 
         cursor.failure = null;
@@ -98,8 +101,19 @@ class CommitterTest {
         assertThatCode(automatic::check).as("in the next outage").doesNotThrowAnyException();
     }
 
+    @Test
+    void startsNewOutageAfterCursorHasRetriedWriteItself() {
+        Committer automatic = failAutoCommit();
+        cursor.offset = 1;
+        now = Duration.ofHours(1);
+        automatic.markProcessed(2);
+        automatic.flush();
+
+        assertThatCode(automatic::check).doesNotThrowAnyException();
+    }
+
     private Committer failAutoCommit() {
-        Committer automatic = new Committer(cursor, ConsumerOptions.DEFAULT.withAutoCommit(true), clock);
+        Committer automatic = new Committer(cursor, ConsumerOptions.DEFAULT.withAutoCommit(Duration.ofHours(1)), clock);
         cursor.failure = OUTAGE;
         automatic.markProcessed(1);
         automatic.flush();
