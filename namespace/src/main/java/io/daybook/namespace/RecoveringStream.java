@@ -83,6 +83,11 @@ record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogS
     }
 
     @Override
+    public CompletableFuture<CursorInfo> moveCursor(String cursor, long offset, boolean reset, boolean takeOver) {
+        return delegate.moveCursor(cursor, offset, reset, takeOver);
+    }
+
+    @Override
     public CompletableFuture<List<CursorInfo>> cursors() {
         return delegate.cursors();
     }

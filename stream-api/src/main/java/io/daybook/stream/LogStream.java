@@ -124,6 +124,18 @@ public interface LogStream {
     }
 
     /**
+     * Moves a cursor for the client of a proxy without holding it, and creates it if it does not exist. The caller must
+     * have checked that the stream has reached {@code offset}. Fails with Invalid if the cursor would move back without
+     * {@code reset}, and with CursorFenced if it has a live holder and {@code takeOver} is false.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<CursorInfo> moveCursor(String cursor, long offset, boolean reset, boolean takeOver) {
+        return unsupported("serve a proxy");
+    }
+
+    /**
      * Lists the cursors of this stream.
      *
      * @return a future with the cursors, sorted by name

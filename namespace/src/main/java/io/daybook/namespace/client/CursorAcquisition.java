@@ -25,22 +25,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Acquires one cursor, and creates it first if it does not exist. While another consumer holds the cursor, the cursor's
- * node is polled. The holder counts as dead once the node has not changed for a whole lease, measured on the local
- * clock. Time in which the node could not be read does not count, because the holder may have been unable to write it.
+ * node is polled until it is released or {@link LeaseExpiry} finds the holder dead.
  *
  * <p>Thread safety: confined to the loop.
  */
 final class CursorAcquisition {
     private static final Logger LOG = LoggerFactory.getLogger(CursorAcquisition.class);
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
-    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
-
-    /** A longer time between two reads is an outage or a pause, and counts as one poll interval. */
-    private static final Duration READ_GAP_MAX = Duration.ofSeconds(2);
-
-    /** How much later than this process the holder may reconnect after an outage. */
-    private static final Duration RECONNECT_GRACE = Duration.ofSeconds(5);
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+    static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
     private final CursorNodes nodes;
     private final StreamId stream;
@@ -50,16 +42,13 @@ final class CursorAcquisition {
     private final OptionalLong resumedEpoch;
     private final Supplier<CompletableFuture<Long>> startOffset;
     private final ConfirmedTail tail;
+    private final LeaseExpiry expiry;
     private final Loop loop;
     private final Promise<StreamCursor> result;
 
     /** The value of the last write, which may have been applied even if it failed. */
     private @Nullable CursorRecord lastWrite;
 
-    private CursorNodes.@Nullable Version seenVersion;
-    private long seenNanos;
-    private long seenConnection;
-    private long leaseLeftNanos;
     private boolean waitLogged;
 
     /**
@@ -83,7 +72,7 @@ final class CursorAcquisition {
             Loop loop) {
         this.tail = tail;
         this.nodes = nodes;
-        this.seenConnection = nodes.connectionId();
+        this.expiry = new LeaseExpiry(nodes, loop.clock());
         this.stream = stream;
         this.name = name;
         this.options = options;
@@ -119,7 +108,7 @@ final class CursorAcquisition {
 
     private void pollLater() {
         if (!result.isDone()) {
-            loop.schedule(POLL_INTERVAL.toNanos(), this::poll);
+            loop.schedule(LeaseExpiry.POLL_INTERVAL.toNanos(), this::poll);
         }
     }
 
@@ -146,7 +135,7 @@ final class CursorAcquisition {
                 boolean sameEpoch = found.value().getLeaseEpoch() == resumedEpoch.getAsLong();
                 return sameEpoch ? claim(found) : loop.failed(HeldCursor.fenced(name, found.value()));
             }
-            boolean free = found.value().getHolder().isEmpty() || options.takeOver() || leaseExpired(found);
+            boolean free = found.value().getHolder().isEmpty() || options.takeOver() || expiry.observe(found);
             if (!free && !waitLogged) {
                 waitLogged = true;
                 LOG.info(
@@ -160,36 +149,22 @@ final class CursorAcquisition {
         });
     }
 
-    private boolean leaseExpired(CursorNodes.Stored found) {
-        long now = loop.clock().nanos();
-        if (!found.version().equals(seenVersion)) {
-            seenVersion = found.version();
-            leaseLeftNanos = Duration.ofMillis(found.value().getLeaseMs()).toNanos();
-        } else {
-            long gap = now - seenNanos;
-            leaseLeftNanos -= gap > READ_GAP_MAX.toNanos() ? POLL_INTERVAL.toNanos() : gap;
-        }
-        long connection = nodes.connectionId();
-        if (connection != seenConnection) {
-            leaseLeftNanos = Math.max(leaseLeftNanos, RECONNECT_GRACE.toNanos());
-        }
-        seenConnection = connection;
-        seenNanos = now;
-        return leaseLeftNanos <= 0;
-    }
-
     /** Creates the cursor without a holder, so it does not matter which process wins a race to create it. */
     private Promise<Void> create() {
-        return loop.<Long>adopt(startOffset.get()).thenCompose(offset -> {
-            CursorRecord first = CursorRecord.newBuilder()
-                    .setOffset(offset)
-                    // A deleted cursor with this name may still have a running holder. Starting at the current time
-                    // gives the new cursor a higher epoch than that holder's.
-                    .setLeaseEpoch(loop.clock().millis())
-                    .setUpdatedMs(loop.clock().millis())
-                    .build();
-            return nodes.create(stream, name, first, loop);
-        });
+        return loop.<Long>adopt(startOffset.get())
+                .thenCompose(offset -> nodes.create(stream, name, firstRecord(offset, options.kept(), loop), loop));
+    }
+
+    /** Returns the content of a new cursor. */
+    static CursorRecord firstRecord(long offset, boolean kept, Loop loop) {
+        return CursorRecord.newBuilder()
+                .setKept(kept)
+                .setOffset(offset)
+                // A deleted cursor with this name may still have a running holder. Starting at the current time
+                // gives the new cursor a higher epoch than that holder's.
+                .setLeaseEpoch(loop.clock().millis())
+                .setUpdatedMs(loop.clock().millis())
+                .build();
     }
 
     private Promise<Void> claim(CursorNodes.Stored found) {

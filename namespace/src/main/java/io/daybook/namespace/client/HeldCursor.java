@@ -213,9 +213,7 @@ final class HeldCursor implements StreamCursor {
             result.completeExceptionally(new StreamException.Invalid(
                     "cannot move cursor '%s' to negative offset %d".formatted(name, offset)));
         } else if (offset < requestedOffset && !mayGoBack) {
-            result.completeExceptionally(StreamException.Invalid.ofCursorRewind(
-                    "cannot commit offset %d: cursor '%s' is at offset %d; reset it to go back"
-                            .formatted(offset, name, requestedOffset)));
+            result.completeExceptionally(rewindRefused(name, offset, requestedOffset));
         } else if (offset > requestedOffset && !tail.covers(offset)) {
             checkingTail = true;
             Futures.whenDone(tail.require(offset, name.value()), loop, (confirmed, failure) -> {
@@ -299,7 +297,7 @@ final class HeldCursor implements StreamCursor {
         return failure instanceof MetaException;
     }
 
-    private static boolean isConflict(Throwable failure) {
+    static boolean isConflict(Throwable failure) {
         return failure instanceof MetaException meta
                 && (meta.kind() == MetaException.Kind.BAD_VERSION || meta.kind() == MetaException.Kind.NO_NODE);
     }
@@ -410,6 +408,12 @@ final class HeldCursor implements StreamCursor {
             }
         }
         waiting.clear();
+    }
+
+    static StreamException rewindRefused(StreamName name, long offset, long current) {
+        return StreamException.Invalid.ofCursorRewind(
+                "cannot commit offset %d: cursor '%s' is at offset %d; reset it to go back"
+                        .formatted(offset, name, current));
     }
 
     static StreamException deleted(StreamName name) {

@@ -170,6 +170,29 @@ record NamedStream(
     }
 
     @Override
+    public CompletableFuture<CursorInfo> moveCursor(String cursor, long offset, boolean reset, boolean takeOver) {
+        return lifecycle.call(
+                call -> {
+                    CursorMove.Request request =
+                            new CursorMove.Request(id, StreamName.ofCursor(cursor), offset, reset, takeOver);
+                    return directory()
+                            .metadata(id)
+                            .thenCompose(metadata -> Async.on(streamLoop(), () -> {
+                                Promise<CursorRecord> moved = new CursorMove(
+                                                components.cursors(),
+                                                components.leases(),
+                                                metadata,
+                                                request,
+                                                streamLoop())
+                                        .start();
+                                call.whenComplete((value, failure) -> moved.cancel(false));
+                                return moved.thenApply(stored -> info(cursor, stored));
+                            }));
+                },
+                unclaimed -> {});
+    }
+
+    @Override
     public CompletableFuture<List<CursorInfo>> cursors() {
         return lifecycle.call(() -> directory()
                 .metadata(id)

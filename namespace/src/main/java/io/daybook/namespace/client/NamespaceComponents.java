@@ -50,6 +50,7 @@ record NamespaceComponents(
         NameListing names,
         SystemDirectory system,
         CursorNodes cursors,
+        ObservedLeases leases,
         UnplaceableStreams unplaceable,
         RecordDeletion deletion,
         ClusterClock clock,

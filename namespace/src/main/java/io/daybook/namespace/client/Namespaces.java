@@ -329,6 +329,7 @@ public final class Namespaces {
                 new NameListing(store, layout, loop),
                 new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),
+                new ObservedLeases(),
                 new UnplaceableStreams(store, layout),
                 new RecordDeletion(
                         store, layout, streamNodes, ledgers, config.writer().upkeep(), clusterClock, loop),

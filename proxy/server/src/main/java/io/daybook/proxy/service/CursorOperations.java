@@ -1,6 +1,5 @@
 package io.daybook.proxy.service;
 
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -16,31 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
 /** The operations on cursors. See {@link StreamService} for what all operations have in common. */
 public final class CursorOperations {
-    /**
-     * The lease for a one-off {@link #commit}. It is short, so that consumers do not wait long if the proxy crashes
-     * during the commit.
-     */
-    private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
-
     /** How long a one-off commit waits for records that were just appended through another proxy. */
     private static final Duration COMMIT_TAIL_WAIT = Duration.ofSeconds(1);
-
-    /**
-     * How long a one-off commit waits while the cursor has a live holder, which may be another one-off commit on a
-     * different proxy.
-     */
-    private static final Duration LIVE_HOLDER_WAIT = Duration.ofSeconds(2);
-
-    /** A holder that has not renewed its lease for this long has probably crashed. */
-    private static final Duration STALE_AFTER = CursorOptions.DEFAULT.lease();
-
-    /** How long a one-off commit waits for a crashed holder. This is long enough for the default lease to expire. */
-    private static final Duration STALE_HOLDER_WAIT = STALE_AFTER.plusSeconds(10);
 
     private final StreamRequests requests;
     private final MetadataCache cache;
@@ -133,9 +113,9 @@ public final class CursorOperations {
                                     found.id() + "/" + cursor,
                                     cleanup,
                                     () -> requireReached(found, offset, cleanup)
-                                            .thenCompose(reached -> acquireBriefly(found, cursor, takeOver, cleanup))
-                                            .thenCompose(held -> moveAndRelease(held, offset, reset)))
-                            .thenCompose(moved -> get(found, cursor)));
+                                            .thenCompose(reached -> cancelIfAbandoned(
+                                                    found.moveCursor(cursor, offset, reset, takeOver), cleanup)))
+                            .thenCompose(moved -> found.tail().thenApply(tail -> status(moved, tail))));
         });
     }
 
@@ -191,38 +171,9 @@ public final class CursorOperations {
         });
     }
 
-    /**
-     * Acquires a cursor with a short lease. The wall clock is used only to choose the timeout. Whether the previous
-     * holder is gone is decided only by its lease.
-     */
-    private CompletableFuture<StreamCursor> acquireBriefly(
-            LogStream stream, String cursor, boolean takeOver, Cleanup cleanup) {
-        return stream.findCursor(cursor).thenCompose(existing -> {
-            CursorOptions options = CursorOptions.DEFAULT
-                    .withLease(COMMIT_LEASE)
-                    .withTakeOver(takeOver)
-                    .withKept(existing.map(CursorInfo::kept).orElse(true));
-            boolean live = !takeOver && existing.filter(this::hasLiveHolder).isPresent();
-            Duration wait = live ? LIVE_HOLDER_WAIT : STALE_HOLDER_WAIT;
-            return Async.withTimeout(loop, wait, "acquiring a cursor", acquire(stream, cursor, options, cleanup))
-                    .recoverWith(
-                            TimeoutException.class,
-                            timeout -> CompletableFuture.failedFuture(new StreamException.CursorFenced(
-                                    ("cursor '%s' of stream %s is held by a consumer; commit through that consumer,"
-                                                    + " stop it, or take the cursor over")
-                                            .formatted(cursor, stream.name()))));
-        });
-    }
-
-    private boolean hasLiveHolder(CursorInfo cursor) {
-        return !cursor.holder().isEmpty() && loop.clock().millis() - cursor.updatedMillis() < STALE_AFTER.toMillis();
-    }
-
-    private static CompletableFuture<Void> moveAndRelease(StreamCursor cursor, long offset, boolean reset) {
-        CompletableFuture<Void> moved = reset ? cursor.reset(offset) : cursor.commit(offset);
-        // Only the result of the move is reported. If the release fails, the cursor becomes free when its short lease
-        // expires.
-        return cursor.release().handle((released, failure) -> moved).thenCompose(outcome -> outcome);
+    private static <T> CompletableFuture<T> cancelIfAbandoned(CompletableFuture<T> request, Cleanup cleanup) {
+        cleanup.add(() -> request.cancel(false));
+        return request;
     }
 
     private static CompletableFuture<CursorStatus> get(LogStream stream, String cursor) {
