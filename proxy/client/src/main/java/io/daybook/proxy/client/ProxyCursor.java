@@ -323,7 +323,7 @@ final class ProxyCursor implements StreamCursor {
             resumesInDoubt--;
             connect();
         } else if (sent > 0 && reason instanceof StreamException.OffsetBeyondTail beyond && leaseEpoch != NO_EPOCH) {
-            if (recoveryDeadline != null && !recoveryDeadline.expired(loop.clock())) {
+            if (tailMayLag(moves.get(sent - 1).offset())) {
                 reconnect = retries.retryLater(reason, this::connect);
             } else {
                 failMovesBeyond(beyond, sent);
@@ -350,6 +350,12 @@ final class ProxyCursor implements StreamCursor {
             }
             reconnect = retries.retryLater(reason, this::connect);
         }
+    }
+
+    /** Returns whether a proxy may see {@code refused} later. The proxy that has failed may be only that of the reader. */
+    private boolean tailMayLag(long refused) {
+        return (recoveryDeadline != null && !recoveryDeadline.expired(loop.clock()))
+                || (refused <= stream.seenTail() && !retries.hasTimedOut());
     }
 
     /** Fails the moves of a rejected request that are beyond the tail. The others are sent again. */

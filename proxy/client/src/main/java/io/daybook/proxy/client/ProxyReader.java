@@ -201,6 +201,7 @@ final class ProxyReader implements StreamReader {
             opened.complete(this);
         }
         if (received.hasRecords()) {
+            stream.onRecordsRead(received.next());
             long lagMillis = Math.max(0, loop.clock().millis() - received.timestamp());
             pool.metrics().readLag.record(TimeUnit.MILLISECONDS.toNanos(lagMillis));
             lastChunkBytes = received.heapBytes();

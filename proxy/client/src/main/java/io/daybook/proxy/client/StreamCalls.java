@@ -70,6 +70,9 @@ final class StreamCalls {
     private final StreamId id;
     private volatile String name;
 
+    /** The offset after the last record that a reader of this handle has received. */
+    private long seenTail;
+
     StreamCalls(ProxyPool pool, StreamId id, String name) {
         this.pool = pool;
         this.id = id;
@@ -435,6 +438,14 @@ final class StreamCalls {
                                 response))
                 .exceptionallyCompose(change::failure)
                 .thenApply(result -> result.getDeleted() || change.inDoubt());
+    }
+
+    void onRecordsRead(long nextOffset) {
+        seenTail = Math.max(seenTail, nextOffset);
+    }
+
+    long seenTail() {
+        return seenTail;
     }
 
     private StreamRequest request(String stream) {

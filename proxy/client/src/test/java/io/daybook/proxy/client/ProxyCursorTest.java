@@ -162,6 +162,20 @@ class ProxyCursorTest {
     }
 
     @Test
+    void retriesCommitBeyondTailIfRecordsWereRead() {
+        leaseEpoch = 9;
+        StreamException beyond = new StreamException.OffsetBeyondTail(0, "not recovered yet");
+        failuresByRequest.putAll(Map.of(2, beyond, 5, beyond));
+        StreamCalls stream = new StreamCalls(proxy.pool(), new StreamId(7), "s");
+        stream.onRecordsRead(1);
+        StreamCursor cursor =
+                proxy.call(() -> new ProxyCursor(proxy.pool(), stream, "billing", CursorOptions.DEFAULT).open());
+
+        Awaiting.real(cursor.commit(1));
+        assertThatThrownBy(() -> Awaiting.real(cursor.commit(2))).isInstanceOf(StreamException.OffsetBeyondTail.class);
+    }
+
+    @Test
     void treatsChangeAsInDoubtWhileAnAttemptIsOpen() {
         RetriedChange<String> change = new RetriedChange<>(proxy.pool(), failure -> false);
         proxy.call(() -> change.send((connection, response) -> response.onNext("applied")));
