@@ -79,6 +79,39 @@ class SilentProxyTest {
     }
 
     @Test
+    void leavesProxyThatHangsBehindLoadBalancer() throws Exception {
+        try (TcpRelay first = new TcpRelay(ClientKind.proxyUrl());
+                TcpRelay hung = new TcpRelay(ClientKind.proxyUrl());
+                TcpRelay healthy = new TcpRelay(ClientKind.proxyUrl());
+                TcpRelay balancer = new TcpRelay("http://" + first.address());
+                Daybook daybook = connect(balancer.address())) {
+            LogStream stream = await(daybook.async().create(name));
+            StreamWriter writer = await(daybook.async().openWriter(name));
+            await(writer.append(LogRecord.of("a")));
+            StreamReader reader = await(stream.openReader(StartPosition.offset(1)));
+            StreamCursor cursor = await(stream.openCursor("c", CursorOptions.DEFAULT));
+
+            hung.freeze();
+            balancer.balance(hung, healthy, hung);
+            first.freeze();
+            CompletableFuture<?> calls =
+                    CompletableFuture.allOf(writer.append(LogRecord.of("b")), cursor.commit(1), stream.cursors());
+
+            assertThat(ClientContract.texts(await(reader.next()))).containsExactly("b");
+            await(calls);
+            assertThat(first.closedByClient())
+                    .as("keepalive has closed no connection")
+                    .isZero();
+            Awaiting.until("the unused probes are closed", () -> hung.closedByClient() >= 2);
+
+            // The proxy now receives the abandoned requests.
+            first.thaw();
+            await(cursor.commit(2));
+            assertThat(await(writer.append(LogRecord.of("c"))).firstOffset()).isEqualTo(2);
+        }
+    }
+
+    @Test
     void leavesProxiesThatHangDuringHandshake() throws Exception {
         try (TcpRelay first = new TcpRelay(ClientKind.proxyUrl());
                 TcpRelay second = new TcpRelay(ClientKind.proxyUrl())) {

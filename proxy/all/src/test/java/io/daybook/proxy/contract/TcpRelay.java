@@ -17,16 +17,17 @@ import java.util.function.Supplier;
 /** Forwards connections to a proxy. To a client, {@link #cut} and {@link #restore} look like a crash and a restart. {@link #freeze} looks like a hang. */
 final class TcpRelay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final int targetPort;
     private final List<Socket> sockets = new ArrayList<>();
     private final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger closedByClient = new AtomicInteger();
+    private List<Integer> targetPorts;
+    private int forwarded;
     private boolean down;
     private volatile CompletableFuture<Void> requestsFlow = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> responsesFlow = CompletableFuture.completedFuture(null);
 
     TcpRelay(String targetUrl) throws IOException {
-        targetPort = URI.create(targetUrl).getPort();
+        targetPorts = List.of(URI.create(targetUrl).getPort());
         run(() -> {
             while (true) {
                 forward(listener.accept());
@@ -63,6 +64,14 @@ final class TcpRelay implements AutoCloseable {
         responsesFlow.complete(null);
     }
 
+    /** Forwards new connections to {@code targets} in turn, as a load balancer does. */
+    synchronized void balance(TcpRelay... targets) {
+        targetPorts = Arrays.stream(targets)
+                .map(target -> target.listener.getLocalPort())
+                .toList();
+        forwarded = 0;
+    }
+
     synchronized void cut() throws IOException {
         down = true;
         for (Socket socket : sockets) {
@@ -81,7 +90,7 @@ final class TcpRelay implements AutoCloseable {
             refused.incrementAndGet();
             return;
         }
-        Socket proxy = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+        Socket proxy = new Socket(InetAddress.getLoopbackAddress(), targetPorts.get(forwarded++ % targetPorts.size()));
         sockets.addAll(List.of(client, proxy));
         copy(client, proxy, () -> requestsFlow, closedByClient::incrementAndGet);
         copy(proxy, client, () -> responsesFlow, () -> {});

@@ -70,6 +70,34 @@ final class ProxyConnection extends Channel {
         return narrow;
     }
 
+    /** Returns a new connection to the same address, which a load balancer may route to another proxy. */
+    ProxyConnection duplicate() {
+        return new ProxyConnection(address, channels, pool, windowBytes);
+    }
+
+    /** Takes the channel of {@code duplicate} for new calls. Calls in flight stay on the previous channel. */
+    void replaceWith(ProxyConnection duplicate) {
+        if (channel != null) {
+            retire(channel);
+        }
+        channel = duplicate.channel;
+        connected = duplicate.connected;
+        duplicate.channel = null;
+        duplicate.connected = false;
+        if (channel != null) {
+            watch(channel, ConnectivityState.READY);
+        }
+    }
+
+    /** Closes the current channel, and fails its calls. */
+    void disconnect() {
+        if (channel != null) {
+            ManagedChannel current = channel;
+            retire(current);
+            current.shutdownNow();
+        }
+    }
+
     DataGrpc.DataStub data() {
         return DataGrpc.newStub(this);
     }

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends the health checks of one connection's {@link SilenceDetector}, and keeps a silent proxy out of use until it
- * replies.
+ * replies. If the client has no other address, it replaces the silent connection instead.
  *
  * <p>Thread safety: confined to the loop of its pool.
  */
@@ -22,7 +22,8 @@ final class ProxyHealth implements SilenceDetector.Target<ProxyConnection> {
 
     private final ProxyPool pool;
     private final ProxyConnection connection;
-    private final HealthCheck check;
+    private final ConnectionProbes probes = new ConnectionProbes();
+    private HealthCheck check;
 
     ProxyHealth(ProxyPool pool, ProxyConnection connection) {
         this.pool = pool;
@@ -37,10 +38,8 @@ final class ProxyHealth implements SilenceDetector.Target<ProxyConnection> {
 
     @Override
     public void checkAll(Consumer<ProxyConnection> onServing) {
-        List<ProxyConnection> others = pool.proxies().stream()
-                .filter(proxy -> !proxy.address().equals(connection.address()))
-                .toList();
-        if (others.isEmpty()) {
+        if (isOnlyAddress()) {
+            probes.send(connection, onServing);
             return;
         }
         pool.separateCheck(connection).send().thenAccept(result -> {
@@ -48,6 +47,13 @@ final class ProxyHealth implements SilenceDetector.Target<ProxyConnection> {
                 connection.silence().onReply();
             }
         });
+        if (pool.hasOneAddress()) {
+            probes.send(pool.preferredProxy(), onServing);
+            return;
+        }
+        List<ProxyConnection> others = pool.proxies().stream()
+                .filter(proxy -> !proxy.address().equals(connection.address()))
+                .toList();
         for (ProxyConnection other : others) {
             pool.separateCheck(other).send().thenAccept(result -> {
                 if (result == HealthCheck.Result.SERVING) {
@@ -58,8 +64,23 @@ final class ProxyHealth implements SilenceDetector.Target<ProxyConnection> {
     }
 
     @Override
+    public void endChecks() {
+        probes.reset();
+    }
+
+    @Override
+    public boolean isOnlyAddress() {
+        return pool.hasOneAddress() && pool.isListed(connection);
+    }
+
+    @Override
     public void leaveFor(ProxyConnection alternative) {
-        if (pool.markSilent(connection, alternative)) {
+        if (isOnlyAddress()) {
+            LOG.warn("a connection to {} does not respond; using a new one that does", connection.address());
+            connection.replaceWith(alternative);
+            // The check in flight stays on the silent channel, so later checks must not join it.
+            check = new HealthCheck(connection);
+        } else if (pool.markSilent(connection, alternative)) {
             LOG.warn("the proxy at {} does not respond; using other proxies until it does", connection.address());
             awaitReply(Deadline.after(pool.loop().clock(), UNLISTED_RECHECK_MAX));
         }

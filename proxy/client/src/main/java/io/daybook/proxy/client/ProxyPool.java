@@ -87,6 +87,11 @@ final class ProxyPool {
         return connectionTo(addresses.get(current));
     }
 
+    /** Returns whether the URI has only one address, which may be that of a load balancer. */
+    boolean hasOneAddress() {
+        return addresses.stream().distinct().count() == 1;
+    }
+
     boolean isListed(ProxyConnection proxy) {
         return addresses.contains(proxy.address());
     }

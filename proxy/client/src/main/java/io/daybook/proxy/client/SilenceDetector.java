@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  *       be the network or a pause of all proxies, so the detector waits longer.
  * </ol>
  *
+ * <p>If the client has only this address, a new connection stands for another proxy. A saturated connection then looks
+ * like a hang, so each move doubles the timeout, until there has been no second step for 10 s.
+ *
  * <p>Time is counted in timer ticks, so a pause of the client counts as one tick, whatever its length.
  *
  * <p>Thread safety: confined to its loop.
@@ -30,6 +33,7 @@ final class SilenceDetector<P> {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int CHECK_ALL_TICKS = 4;
     private static final int TIMEOUT_TICKS = 8;
+    private static final int TIMEOUT_RESET_TICKS = 40;
 
     /** A call that can continue at another proxy. */
     interface Call {
@@ -50,6 +54,12 @@ final class SilenceDetector<P> {
         /** Checks all proxies on separate connections, and passes each other one that is serving to the consumer. */
         void checkAll(Consumer<P> onServing);
 
+        /** Releases what {@link #checkAll} has opened for this period of silence. */
+        void endChecks();
+
+        /** Returns whether the alternatives are new connections to the same address. */
+        boolean isOnlyAddress();
+
         /** Keeps new calls away from the proxy. */
         void leaveFor(P alternative);
     }
@@ -58,6 +68,8 @@ final class SilenceDetector<P> {
     private final Target<P> target;
     private final Set<Call> calls = new LinkedHashSet<>();
     private boolean ticking;
+    private int timeoutTicksMin = TIMEOUT_TICKS;
+    private long ticksSinceCheckAll;
 
     /** The current period without a reply, or null if there was a reply since the last tick. */
     private @Nullable Silence silence;
@@ -77,7 +89,14 @@ final class SilenceDetector<P> {
     }
 
     void onReply() {
-        silence = null;
+        endSilence();
+    }
+
+    private void endSilence() {
+        if (silence != null) {
+            silence = null;
+            target.endChecks();
+        }
     }
 
     private void scheduleTick() {
@@ -90,8 +109,11 @@ final class SilenceDetector<P> {
     private void tick() {
         ticking = false;
         scheduleTick();
+        if (++ticksSinceCheckAll >= TIMEOUT_RESET_TICKS || calls.isEmpty()) {
+            timeoutTicksMin = TIMEOUT_TICKS;
+        }
         if (calls.stream().noneMatch(Call::isWaiting)) {
-            silence = null;
+            endSilence();
         } else if (silence == null) {
             silence = new Silence();
         } else {
@@ -100,8 +122,11 @@ final class SilenceDetector<P> {
     }
 
     private void moveCalls(P alternative) {
-        silence = null;
         target.leaveFor(alternative);
+        endSilence();
+        if (target.isOnlyAddress()) {
+            timeoutTicksMin *= 2;
+        }
         for (Call call : List.copyOf(calls)) {
             if (calls.remove(call)) {
                 call.onSilence();
@@ -121,6 +146,7 @@ final class SilenceDetector<P> {
             } else if (ticks == 1) {
                 target.check();
             } else if (ticks % CHECK_ALL_TICKS == 0) {
+                ticksSinceCheckAll = 0;
                 target.checkAll(this::onServing);
             }
         }
@@ -130,7 +156,7 @@ final class SilenceDetector<P> {
                 alternative = other;
                 // The silent proxy gets at least twice the time that the other one has needed.
                 int needed = ticks + 1 - CHECK_ALL_TICKS;
-                timeoutTicks = Math.max(TIMEOUT_TICKS, CHECK_ALL_TICKS + 2 * needed);
+                timeoutTicks = Math.max(timeoutTicksMin, CHECK_ALL_TICKS + 2 * needed);
             }
         }
     }

@@ -20,6 +20,7 @@ class SilenceDetectorTest {
     private long separateConnection = NEVER;
     private long otherProxy = 1;
     private boolean waiting = true;
+    private boolean onlyAddress;
     private int checks;
     private int moves;
 
@@ -34,6 +35,9 @@ class SilenceDetectorTest {
             @Override
             public void onSilence() {
                 moves++;
+                if (onlyAddress) {
+                    detector.add(this);
+                }
             }
         }));
     }
@@ -60,6 +64,21 @@ class SilenceDetectorTest {
     void staysOnSaturatedConnection() {
         separateConnection = 100;
         assertThat(movesAfter(60_000)).isZero();
+    }
+
+    @Test
+    void doublesTimeoutWhileNewConnectionsToOnlyAddressAreSilentToo() {
+        onlyAddress = true;
+        assertThat(movesAfter(2_400)).isOne();
+        assertThat(movesAfter(4_000)).isOne();
+        assertThat(movesAfter(200)).isEqualTo(2);
+        sameConnection = 6_000;
+        assertThat(movesAfter(60_000)).isEqualTo(2);
+
+        sameConnection = 1;
+        assertThat(movesAfter(20_000)).isEqualTo(2);
+        sameConnection = NEVER;
+        assertThat(movesAfter(2_600)).isEqualTo(3);
     }
 
     @Test
@@ -101,6 +120,14 @@ class SilenceDetectorTest {
         public void checkAll(Consumer<String> onServing) {
             after(separateConnection, detector::onReply);
             after(otherProxy, () -> onServing.accept("other"));
+        }
+
+        @Override
+        public void endChecks() {}
+
+        @Override
+        public boolean isOnlyAddress() {
+            return onlyAddress;
         }
 
         @Override
