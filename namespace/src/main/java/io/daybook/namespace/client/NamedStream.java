@@ -178,7 +178,8 @@ record NamedStream(
                     return directory()
                             .metadata(id)
                             .thenCompose(metadata -> Async.on(streamLoop(), () -> {
-                                Promise<CursorRecord> moved = new CursorMove(
+                                ContestedName.checkConfirmed(metadata);
+Promise<CursorRecord> moved = new CursorMove(
                                                 components.cursors(),
                                                 components.leases(),
                                                 metadata,
