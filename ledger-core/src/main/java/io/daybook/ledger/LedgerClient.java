@@ -191,6 +191,16 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
+     * Checks whether two bookies, or the only registered one, respond promptly. A client that cannot check reports true.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> reachesBookies() {
+        return CompletableFuture.completedFuture(true);
+    }
+
+    /**
      * Returns this client's metrics, which are described in docs/metrics.md. They include
      * {@code daybook.client.read.damaged}, the number of replicas that failed digest verification, and
      * {@code daybook.client.read.lost}, the number of reads of confirmed entries that no bookie has.

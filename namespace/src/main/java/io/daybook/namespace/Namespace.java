@@ -461,6 +461,27 @@ public interface Namespace extends AutoCloseable {
         throw new StreamException.Unsupported("the registry needs a direct connection to the metadata store", null);
     }
 
+    /**
+     * Checks whether enough bookies for an append respond to this process.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> reachesBookies() {
+        return unsupported("check the bookies");
+    }
+
+    /**
+     * Sets whether this process is cut off from the bookies. While it is, all writers and all attempts to open one fail with
+     * Unavailable, and release their streams.
+     *
+     * @hidden
+     */
+    @Internal
+    default void setCutOff(boolean cutOff) {
+        throw new StreamException.Unsupported("this Namespace implementation cannot serve a proxy", null);
+    }
+
     /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     default Metrics metrics() {
         return new Metrics();

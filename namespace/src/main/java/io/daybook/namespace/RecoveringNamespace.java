@@ -82,6 +82,16 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public CompletableFuture<Boolean> reachesBookies() {
+        return delegate.reachesBookies();
+    }
+
+    @Override
+    public void setCutOff(boolean cutOff) {
+        delegate.setCutOff(cutOff);
+    }
+
+    @Override
     public ProcessRegistry registry() {
         return delegate.registry();
     }

@@ -312,6 +312,11 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     @Override
+    public CompletableFuture<Boolean> reachesBookies() {
+        return runOn(loops.of(0), (clientLoop, result) -> new ReachabilityCheck(clientLoop, result).start());
+    }
+
+    @Override
     public Metrics metrics() {
         return metrics;
     }

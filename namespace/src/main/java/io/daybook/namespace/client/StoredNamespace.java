@@ -163,6 +163,16 @@ final class StoredNamespace extends ResolvingNamespace {
     }
 
     @Override
+    public CompletableFuture<Boolean> reachesBookies() {
+        return components.ledgers().reachesBookies();
+    }
+
+    @Override
+    public void setCutOff(boolean cutOff) {
+        components.writers().setCutOff(cutOff);
+    }
+
+    @Override
     public ProcessRegistry registry() {
         return components.instances();
     }

@@ -40,6 +40,7 @@ final class ClusterProxy {
     private @Nullable OwnedStreams streams;
     private @Nullable StreamService service;
     private int generation;
+    private @Nullable Duration failureTimeout;
 
     ClusterProxy(SimCluster cluster, SimNode node, boolean keepsStreams) {
         this.keepsStreams = keepsStreams;
@@ -109,6 +110,12 @@ final class ClusterProxy {
         }
     }
 
+    void restartWithFailureTimeout(Duration timeout) {
+        failureTimeout = timeout;
+        node.kill();
+        node.restart();
+    }
+
     void start() {
         streams = null;
         service = null;
@@ -126,7 +133,10 @@ final class ClusterProxy {
                     client.namespace(), Limits.idle(idleRelease), address(), links, memory.streams(), client.loops());
             SharedTails tails = new SharedTails(client.namespace(), client.loops(), memory);
             // With a short timeout, most events of a run are pings.
-            owned.detectFailures(Duration.ofSeconds(!keepsStreams && random.below(8) == 0 ? 2 : 60));
+            owned.detectFailures(
+                    failureTimeout != null
+                            ? failureTimeout
+                            : Duration.ofSeconds(!keepsStreams && random.below(8) == 0 ? 2 : 60));
             streams = owned;
             service = new StreamService(
                     new ProxyComponents(client.namespace(), owned, tails, client.loops()),

@@ -17,7 +17,7 @@ import java.util.List;
 
 /**
  * One run of the failover scenario. Clients append, with and without sequence numbers, and ask for the tail through any proxy. Proxies are
- * killed, paused, partitioned in one direction, and evicted at any moment. {@link StreamHistory} checks the records.
+ * killed, paused, partitioned in one direction, cut off from the bookies, and evicted at any moment. {@link StreamHistory} checks the records.
  */
 final class FailoverRun {
     private static final String STREAM = "s";
@@ -68,7 +68,7 @@ final class FailoverRun {
     }
 
     private void injectFault(String proxy, long nanos) {
-        switch (random.below(10)) {
+        switch (random.below(11)) {
             case 0 -> proxies.restart(proxy);
             case 1 -> {
                 proxies.kill(proxy);
@@ -84,6 +84,8 @@ final class FailoverRun {
                 sim.metadata().outage(true);
                 sim.later(nanos, () -> sim.metadata().outage(false));
             }
+            // This lasts until the next such fault, so the other proxies may have to finish the run.
+            case 8 -> proxies.cutOffFromBookies(List.of(proxy));
             default -> proxies.evict(proxy);
         }
     }

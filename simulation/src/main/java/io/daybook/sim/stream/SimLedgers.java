@@ -318,6 +318,11 @@ final class SimLedgers {
         }
 
         @Override
+        public CompletableFuture<Boolean> reachesBookies() {
+            return CompletableFuture.completedFuture(!calls.isCutOff(loops.of(0)));
+        }
+
+        @Override
         public Metrics metrics() {
             return metrics;
         }

@@ -2,6 +2,8 @@ package io.daybook.sim.stream;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.IsolatedLoop;
+import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ProxyMemory;
@@ -76,6 +78,15 @@ final class SimProxies {
         if (owned != null) {
             SimProxyLinks.evict(sim, world.layout(), owned);
         }
+    }
+
+    /** Cuts exactly the current processes of these proxies off from the bookies. */
+    void cutOffFromBookies(List<String> cut) {
+        List<Loop> loops = cut.stream()
+                .filter(running::containsKey)
+                .flatMap(name -> world.loops(name).all().stream())
+                .toList();
+        world.ledgers.cutOff(loop -> loops.contains(IsolatedLoop.unwrap(loop)));
     }
 
     boolean isRegistered(String name) {

@@ -97,6 +97,13 @@ public final class SimProxyLinks implements OtherProxies {
         return response;
     }
 
+    @Override
+    public CompletableFuture<Boolean> canStore(String address) {
+        CompletableFuture<Boolean> response = call(address, OwnedStreams::canStore);
+        sim.later(PING_TIMEOUT.toNanos(), () -> timeOut(response, address));
+        return response;
+    }
+
     private boolean isCut(String from, String to) {
         return sim.network().isCut(from, to);
     }

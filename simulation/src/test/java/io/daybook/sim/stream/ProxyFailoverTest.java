@@ -3,10 +3,15 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Loops;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.kafka.grouplog.GroupLog;
+import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.TailInfo;
@@ -21,6 +26,8 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -293,6 +300,91 @@ final class ProxyFailoverTest {
 
         assertThat(world.ledgers.ids()).contains(ledger);
         assertThatThrownBy(() -> world.await(append(OWNER))).isInstanceOf(StreamException.Unavailable.class);
+    }
+
+    @Test
+    void movesTheStreamsAndGroupsOfAProxyThatLosesOnlyTheBookies() {
+        Map<String, GroupLog> coordinators = new TreeMap<>();
+        world.await(startGroups(OWNER, coordinators).coordinator(0));
+        startGroups(SECOND, coordinators);
+        proxies.cutOffFromBookies(List.of(OWNER));
+        append(OWNER);
+
+        run(15_000);
+
+        assertThat(coordinators).containsOnlyKeys(SECOND);
+        assertThat(proxies.owned(SECOND).owns("s") || proxies.owned(THIRD).owns("s"))
+                .isTrue();
+        ALL.forEach(proxy -> world.await(append(proxy)));
+    }
+
+    @Test
+    void takesNoStreamOverWhileCutOff() {
+        proxies.cutOffFromBookies(List.of(SECOND));
+        run(15_000);
+        long epoch = world.await(client.describe("s")).epoch();
+
+        assertThatThrownBy(() -> world.await(proxies.owned(SECOND).takeOver(Target.named("s"), epoch)))
+                .isInstanceOf(StreamException.Unavailable.class);
+        assertThat(world.await(client.describe("s")).epoch()).isEqualTo(epoch);
+    }
+
+    @Test
+    void separatesACutFromTheDrainOfAnOperator() {
+        proxies.cutOffFromBookies(List.of(OWNER, SECOND));
+        run(20_000);
+        world.await(proxies.owned(OWNER).transfers().resume());
+        world.await(proxies.owned(SECOND).transfers().drain());
+        assertThat(draining()).containsExactly(OWNER, SECOND);
+
+        proxies.cutOffFromBookies(List.of());
+        run(15_000);
+
+        assertThat(draining()).containsExactly(SECOND);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cut off", "dead", "drained", "without ZooKeeper"})
+    void keepsItsStreamsWithoutTheBookiesIfTheOtherProxiesAre(String state) {
+        List<String> others = List.of(SECOND, THIRD);
+        proxies.cutOffFromBookies(List.of(OWNER));
+        switch (state) {
+            case "cut off" -> proxies.cutOffFromBookies(ALL);
+            case "dead" -> others.forEach(proxies::kill);
+            case "drained" ->
+                others.forEach(proxy -> proxies.owned(proxy).transfers().drain());
+            default -> sim.metadata().outage(true);
+        }
+
+        run(40_000);
+
+        assertThat(proxies.owned(OWNER).owns("s")).isTrue();
+    }
+
+    private List<String> draining() {
+        return ALL.stream()
+                .filter(proxy -> proxies.owned(proxy).transfers().isDraining())
+                .toList();
+    }
+
+    private GroupLogs startGroups(String proxy, Map<String, GroupLog> coordinators) {
+        Namespace namespace = proxies.namespace(proxy);
+        Loops loops = world.loops(proxy);
+        ProxyComponents components =
+                new ProxyComponents(namespace, proxies.owned(proxy), new SharedTails(namespace, loops.of(0)), loops);
+        GroupLogs logs = new GroupLogs(components, proxy, new GroupLogs.Listener() {
+            @Override
+            public void onAcquired(GroupLog log) {
+                coordinators.put(proxy, log);
+            }
+
+            @Override
+            public void onLost(GroupLog log) {
+                coordinators.remove(proxy);
+            }
+        });
+        logs.start();
+        return logs;
     }
 
     /** Leaves an owner that has no way to learn of its successor, except from the bookies. */

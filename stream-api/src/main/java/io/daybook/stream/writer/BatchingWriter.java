@@ -422,6 +422,11 @@ final class BatchingWriter implements StreamWriter {
         });
     }
 
+    /** Fails all requests with Unavailable, and releases the stream without closing its segment. */
+    void giveUp(String reason) {
+        post(() -> chain.giveUp(reason, null));
+    }
+
     @Override
     public CompletableFuture<Void> closed() {
         CompletableFuture<Void> last = lastClosedFuture;

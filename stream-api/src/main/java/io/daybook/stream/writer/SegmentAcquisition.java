@@ -131,6 +131,9 @@ final class SegmentAcquisition {
     }
 
     private void attempt() {
+        if (acquired.isDone()) {
+            return;
+        }
         Futures.whenDone(store.read(deadline), loop, (metadata, failure) -> {
             if (metadata == null) {
                 fail(failure);
@@ -243,6 +246,9 @@ final class SegmentAcquisition {
     }
 
     private void claim(StreamMetadata metadata) {
+        if (acquired.isDone()) {
+            return;
+        }
         if (awaitsWithdrawal(metadata)) {
             awaitChange(null);
             return;
@@ -261,7 +267,10 @@ final class SegmentAcquisition {
         Promise<SegmentRecovery.Tail> prefetchedTail =
                 metadata.unended().isEmpty() ? recovery(metadata).tailOfEnded() : null;
         Futures.whenDone(store.change(mutations.claim(role), deadline, () -> true), loop, (claimed, failure) -> {
-            if (claimed != null) {
+            if (acquired.isDone()) {
+                // The release by giveUp() may have overtaken the claim.
+                releaseAndFail(failure, mutations);
+            } else if (claimed != null) {
                 boolean unchanged = claimed.segments().equals(metadata.segments())
                         && claimed.tail().equals(metadata.tail());
                 new Recovery(claimed, mutations, unchanged ? prefetchedTail : null).next();
@@ -307,13 +316,27 @@ final class SegmentAcquisition {
                 Outcome.NOT_APPLIED,
                 "the stream could not be acquired because of an internal error: " + bug.getMessage(),
                 bug);
+        stop(failure);
+        return failure;
+    }
+
+    /** Fails with Unavailable unless the stream is already acquired. May be called from any thread. */
+    void giveUp(String reason) {
+        loop.run(() -> {
+            if (!acquired.isDone()) {
+                stop(new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED, "the stream could not be acquired: " + reason, null));
+            }
+        });
+    }
+
+    private void stop(StreamException failure) {
         OwnerMutations mutations = lastClaim;
         if (mutations == null) {
             fail(failure);
         } else {
             releaseAndFail(failure, mutations);
         }
-        return failure;
     }
 
     /** Fails after a claim. Releases the stream, so that its metadata does not name a process that is not writing. */
@@ -449,6 +472,9 @@ final class SegmentAcquisition {
         }
 
         private void finish(SegmentRecovery.Tail finalTail) {
+            if (acquired.isDone()) {
+                return;
+            }
             if (openSegments.isEmpty()) {
                 acquired.complete(new Acquired(metadata, finalTail, mutations));
                 return;
@@ -473,6 +499,9 @@ final class SegmentAcquisition {
          * stream unchanged.
          */
         private void retry(@Nullable SegmentInfo segment, @Nullable Throwable failure, Runnable step) {
+            if (acquired.isDone()) {
+                return;
+            }
             if (failure instanceof StreamException) {
                 // Retrying does not help with damaged or lost data.
                 releaseAndFail(failure, mutations);

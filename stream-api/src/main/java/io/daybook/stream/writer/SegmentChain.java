@@ -910,7 +910,7 @@ final class SegmentChain implements OwnerLease.Listener {
      * Stops the writer with Unavailable, and releases the stream without closing its segment. The next owner recovers
      * that segment.
      */
-    private void giveUp(String reason, @Nullable Throwable cause) {
+    void giveUp(String reason, @Nullable Throwable cause) {
         giveUp(reason, cause, false);
     }
 

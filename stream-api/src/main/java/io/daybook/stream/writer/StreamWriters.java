@@ -23,7 +23,11 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class StreamWriters {
     private static final Logger LOG = LoggerFactory.getLogger(StreamWriters.class);
     private static final Duration CLOCK_AHEAD_MAX = Duration.ofMinutes(5);
+    private static final String CUT_OFF = "this process cannot reach the bookies";
 
     private final StreamMetadataStore store;
     private final LedgerClient ledgers;
@@ -52,6 +57,8 @@ public final class StreamWriters {
 
     // The streams of the open writers that are bound to a name.
     private final ConcurrentHashMap<String, StreamId> boundStreams = new ConcurrentHashMap<>();
+    private final Set<SegmentAcquisition> acquisitions = Collections.synchronizedSet(new LinkedHashSet<>());
+    private volatile boolean cutOff;
 
     /**
      * Creates the factory. {@code loops} must be the loops of {@code ledgers}, and {@code clock} should be a
@@ -82,6 +89,15 @@ public final class StreamWriters {
     /** Returns how long a writer may continue without contact to the metadata store. */
     public Duration ownerLease() {
         return settings.ownerLease();
+    }
+
+    /** While set, all writers and acquisitions fail with Unavailable, and release their streams without the bookies. */
+    public void setCutOff(boolean next) {
+        cutOff = next;
+        if (next) {
+            List.copyOf(acquisitions).forEach(acquisition -> acquisition.giveUp(CUT_OFF));
+            writers.values().forEach(writer -> writer.giveUp(CUT_OFF));
+        }
     }
 
     /** Returns the committed tail of {@code stream} if this client has a writer open for it, and otherwise 0. */
@@ -160,7 +176,12 @@ public final class StreamWriters {
                 opened.completeExceptionally(acquisition.abort(bug));
             });
             WriterMetrics writerMetrics = metrics.of(loops.of(stream.value()));
+            acquisitions.add(acquisition);
+            if (cutOff) {
+                acquisition.giveUp(CUT_OFF);
+            }
             Futures.whenDone(acquisition.start(), loop, (acquired, failure) -> {
+                acquisitions.remove(acquisition);
                 writerMetrics.acquired(loop.clock().nanos() - startNanos, failure);
                 if (acquired == null) {
                     opened.completeExceptionally(failure == null ? new IllegalStateException() : failure);
@@ -199,6 +220,10 @@ public final class StreamWriters {
                     }
                     claims.end(acquired.mutations().self());
                 });
+                if (cutOff) {
+                    // setCutOff() may have missed both the acquisition and the writer.
+                    writer.giveUp(CUT_OFF);
+                }
                 if (!opened.complete(writer)) {
                     // The caller has cancelled, and will never close the writer.
                     writer.close();

@@ -15,6 +15,7 @@ import io.daybook.proxy.proto.TakeRequest;
 import io.daybook.proxy.wire.Messages;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /** Implements the gRPC service {@code Proxies} by delegating to the proxy's protocol-independent operations. */
 final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
@@ -35,11 +36,17 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
     public void ping(PingRequest request, StreamObserver<PingResponse> client) {
         CallResults.unary(
                 client,
-                (service, caller) -> service.proxies().ping(caller),
-                result -> PingResponse.newBuilder()
-                        .setInstanceId(result.instanceId())
-                        .setStalled(result.stalled())
-                        .build());
+                (service, caller) -> service.proxies()
+                        .ping(caller)
+                        .thenCombine(
+                                request.getCheckBookies()
+                                        ? service.proxies().canStore(caller)
+                                        : CompletableFuture.completedFuture(false),
+                                (result, canStore) -> PingResponse.newBuilder()
+                                        .setInstanceId(result.instanceId())
+                                        .setStalled(result.stalled())
+                                        .setCanStore(canStore)),
+                PingResponse.Builder::build);
     }
 
     @Override

@@ -42,6 +42,11 @@ public interface OtherProxies {
     /** Pings the proxy at {@code address}. A refused connection is a result, and not a failure. */
     CompletableFuture<PingResult> ping(String address);
 
+    /** Checks whether the proxy at {@code address} accepts streams and reaches the bookies. False if it cannot check that. */
+    default CompletableFuture<Boolean> canStore(String address) {
+        return CompletableFuture.completedFuture(false);
+    }
+
     /** Returns the state of the proxy at {@code address}. */
     CompletableFuture<ProxyState> state(String address);
 }

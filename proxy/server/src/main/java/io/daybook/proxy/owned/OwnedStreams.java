@@ -69,6 +69,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final RecoveryForReaders readerRecovery;
     private final List<ProcessRegistry.Subscription> subscriptions;
     private volatile @Nullable FailureDetector detector;
+    private volatile @Nullable CutOffDetector cutOffDetector;
     private final Map<String, Long> ownedIds = new ConcurrentHashMap<>();
 
     /** Creates a service that runs on one loop, and starts its background tasks. */
@@ -255,7 +256,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Starts to evict the proxies that fail, and lets them evict this one. Call it once, when this proxy responds to pings.
+     * Starts to evict the proxies that fail, lets them evict this one, and starts to check the bookies. Call it once, when this proxy responds to pings.
      *
      * @param failureTimeout how long a proxy can be silent before it is evicted
      */
@@ -264,6 +265,15 @@ public final class OwnedStreams implements AutoCloseable {
         FailureDetector created = new FailureDetector(namespace, tables, proxies, self, failureTimeout, main);
         detector = created;
         main.run(() -> created.start(registered));
+        CutOffDetector bookieChecks =
+                new CutOffDetector(namespace, registered, proxies, transfers, failureTimeout, main);
+        cutOffDetector = bookieChecks;
+        bookieChecks.start();
+    }
+
+    /** Checks whether this proxy accepts streams and reaches the bookies. */
+    public CompletableFuture<Boolean> canStore() {
+        return transfers.isDraining() ? CompletableFuture.completedFuture(false) : namespace.reachesBookies();
     }
 
     /** Returns the response to a ping, without waiting for any loop. */
@@ -428,6 +438,10 @@ public final class OwnedStreams implements AutoCloseable {
         FailureDetector running = detector;
         if (running != null) {
             running.close();
+        }
+        CutOffDetector bookieChecks = cutOffDetector;
+        if (bookieChecks != null) {
+            bookieChecks.close();
         }
         balancer.close();
         cleanup.close();

@@ -110,6 +110,14 @@ final class OwnershipTable {
                 .toList();
     }
 
+    /** Returns the names of the streams that are in use, or are being acquired or handed over. */
+    List<String> activeNames() {
+        return streams.values().stream()
+                .filter(stream -> stream.state != State.OWNED || !isIdle(stream, HAND_OVER_IDLE_TIME))
+                .map(stream -> stream.name)
+                .toList();
+    }
+
     /**
      * If the stream recently failed to open and is still in backoff, returns the failure to report. Otherwise returns
      * null.

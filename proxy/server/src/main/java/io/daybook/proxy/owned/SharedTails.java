@@ -167,6 +167,11 @@ public final class SharedTails implements AutoCloseable {
         shards.forEach(TailShard::close);
     }
 
+    /** While set, all followers fail with Unavailable, so that their clients move to another proxy. */
+    public void setCutOff(boolean cutOff) {
+        shards.forEach(shard -> shard.setCutOff(cutOff));
+    }
+
     /** Counts records of {@code stream} that a client receives. */
     void delivered(StreamId stream, Records records) {
         shard(stream).delivered(records);

@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
@@ -10,6 +11,7 @@ import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -32,6 +34,11 @@ public final class StreamTransfers {
     private static final int DRAIN_PARALLELISM_MAX = 64;
     private static final int STREAMS_PER_PARALLEL_DRAIN = 20;
 
+    /** How long an offer is repeated while a writer that has given up is still releasing its stream. */
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Duration RELEASE_BACKOFF = Duration.ofMillis(100);
+
     private final OwnershipTables tables;
     private final Namespace namespace;
     private final String self;
@@ -40,9 +47,11 @@ public final class StreamTransfers {
     private final Loop loop;
     // Changed only on the main loop. Each table has a copy for its own loop.
     private volatile boolean draining;
+    private volatile boolean cutOff;
     private volatile Consumer<Boolean> drainListener = next -> {};
     // Confined to the main loop.
     private final List<Supplier<Promise<Void>>> drainParticipants = new ArrayList<>();
+    private boolean drainRequested;
 
     /** A stream, and the table on whose loop it may be accessed. */
     private record Entry(OwnershipTable table, OwnedStream stream) {}
@@ -156,7 +165,8 @@ public final class StreamTransfers {
      */
     public Promise<Void> drain() {
         return run(() -> {
-            setDraining(true);
+            drainRequested = true;
+            updateDraining();
             Promise<Void> participants = notifyParticipants();
             return placement
                     .refresh()
@@ -179,7 +189,43 @@ public final class StreamTransfers {
         return Async.on(table.loop(), () -> table.giveUp(entry.stream(), placement.othersFor(entry.stream().name)));
     }
 
-    private void setDraining(boolean next) {
+    /** Starts or ends a drain that needs no bookies, and is independent of {@link #drain} and {@link #resume}. */
+    Promise<Void> setCutOff(boolean next) {
+        return run(() -> {
+            cutOff = next;
+            updateDraining();
+            Promise<List<String>> active = tables.collect(table -> next ? table.activeNames() : List.of());
+            namespace.setCutOff(next);
+            Promise<Void> participants = notifyParticipants();
+            return active.thenCompose(names -> Async.forEach(
+                            loop,
+                            names,
+                            parallelism(names.size()),
+                            name -> offerOnceReleased(name, Deadline.after(loop.clock(), RELEASE_TIMEOUT))))
+                    .thenCompose(offered -> participants);
+        });
+    }
+
+    /** Readers may not see the last acknowledged records until another proxy has recovered the stream. */
+    private Promise<String> offerOnceReleased(String name, Deadline deadline) {
+        return placement
+                .offer(name, placement.othersFor(name), true, loop)
+                .recoverWith(StreamException.Owned.class, other -> {
+                    String owner = other.owner().address();
+                    return cutOff && owner.equals(self) && !deadline.expired(loop.clock())
+                            ? Async.delay(loop, RELEASE_BACKOFF)
+                                    .thenCompose(waited -> offerOnceReleased(name, deadline))
+                            : loop.completed(owner);
+                });
+    }
+
+    /** Returns whether this proxy drains because it cannot reach the bookies. It then serves no reads either. */
+    public boolean isCutOff() {
+        return cutOff;
+    }
+
+    private void updateDraining() {
+        boolean next = drainRequested || cutOff;
         draining = next;
         tables.forEach(table -> table.draining = next);
         drainListener.accept(next);
@@ -195,7 +241,7 @@ public final class StreamTransfers {
         placement.refresh();
     }
 
-    /** Returns whether a drain has started and has not been ended with {@link #resume}. */
+    /** Returns whether a drain has started and has not been ended with {@link #resume}, or this proxy is cut off. */
     public boolean isDraining() {
         return draining;
     }
@@ -221,10 +267,11 @@ public final class StreamTransfers {
                 : Async.forEach(loop, List.copyOf(drainParticipants), Integer.MAX_VALUE, Supplier::get);
     }
 
-    /** Ends a drain, and accepts streams again. */
+    /** Ends a drain, and accepts streams again unless this proxy is cut off. */
     public Promise<Void> resume() {
         return run(() -> {
-            setDraining(false);
+            drainRequested = false;
+            updateDraining();
             return notifyParticipants();
         });
     }

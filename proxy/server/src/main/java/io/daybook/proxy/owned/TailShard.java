@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The followers and shared tails of the streams on one loop.
  *
- * <p>Thread safety: confined to the loop, except {@link #loop}, {@link #delivered}, {@link #shrinkLater} and
+ * <p>Thread safety: confined to the loop, except {@link #loop}, {@link #delivered}, {@link #shrinkLater}, {@link #setCutOff} and
  * {@link #close}.
  */
 final class TailShard {
@@ -30,6 +30,7 @@ final class TailShard {
     private final AtomicBoolean shrinkPending = new AtomicBoolean();
     private long bufferedBytes;
     private boolean closed;
+    private boolean cutOff;
 
     /**
      * The limit for the buffered records of all shards together.
@@ -99,6 +100,15 @@ final class TailShard {
         });
     }
 
+    void setCutOff(boolean next) {
+        loop.run(() -> {
+            cutOff = next;
+            if (next) {
+                List.copyOf(followers).forEach(follower -> follower.close(Refusals.cutOff()));
+            }
+        });
+    }
+
     private static StreamException stopping() {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "this proxy is stopping; reconnect to continue reading", null);
@@ -107,6 +117,8 @@ final class TailShard {
     void onFollowerOpened(Follower follower) {
         if (closed) {
             follower.close(stopping());
+        } else if (cutOff) {
+            follower.close(Refusals.cutOff());
         } else {
             followers.add(follower);
         }

@@ -166,6 +166,14 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                         : CompletableFuture.failedFuture(failure));
     }
 
+    @Override
+    public CompletableFuture<Boolean> canStore(String address) {
+        PingRequest request = PingRequest.newBuilder().setCheckBookies(true).build();
+        return this.<PingResponse>callProxiesService(
+                        address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response))
+                .thenApply(PingResponse::getCanStore);
+    }
+
     private static boolean isRefusal(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {

@@ -260,6 +260,9 @@ public final class ProxyServer implements AutoCloseable {
             return "the proxy is stopping";
         }
         ProxyComponents current = serving;
+        if (current != null && current.owned().transfers().isCutOff()) {
+            return "the proxy cannot reach the bookies";
+        }
         return current != null && current.owned().transfers().isDraining()
                 ? "the proxy is draining; end that with 'daybook proxy drain --end'"
                 : null;

@@ -31,6 +31,11 @@ public final class ProxyOperations {
                 caller, Action.LIST_PROXIES, "", cleanup -> CompletableFuture.completedFuture(owned.ping()));
     }
 
+    /** Checks whether this proxy accepts streams and reaches the bookies. */
+    public CompletableFuture<Boolean> canStore(Caller caller) {
+        return dispatcher.run(caller, Action.LIST_PROXIES, "", cleanup -> owned.canStore());
+    }
+
     /** Returns the states of all proxies that respond, this one first. */
     public CompletableFuture<List<ProxyState>> list(Caller caller) {
         return dispatcher.run(caller, Action.LIST_PROXIES, "", cleanup -> owned.states());

@@ -27,11 +27,13 @@ public final class ReadOperations {
     private final Dispatcher dispatcher;
     private final ReplayTurns turns;
     private final StartPositionCheck positionCheck;
+    private final ReadGate gate;
 
     ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
+        this.gate = new ReadGate(serving);
         this.positionCheck = new StartPositionCheck(serving.namespace());
         this.turns =
                 new ReplayTurns(serving.loops().all().size(), serving.loop().clock());
@@ -125,12 +127,14 @@ public final class ReadOperations {
                 caller,
                 Action.READ,
                 stream,
-                cleanup -> startAt(stream, position, view -> view.openReader(position, ReaderOptions.DEFAULT))
-                        .thenApply(reader -> {
+                cleanup -> startAt(
+                        stream,
+                        position,
+                        view -> view.openReader(position, ReaderOptions.DEFAULT).thenApply(reader -> {
                             try (reader) {
                                 return reader.position();
                             }
-                        }));
+                        })));
     }
 
     /**
@@ -142,12 +146,12 @@ public final class ReadOperations {
                 caller,
                 Action.TAIL,
                 stream,
-                cleanup -> committedTail(view(stream).thenApply(view -> {
+                cleanup -> gate.run(() -> committedTail(view(stream).thenApply(view -> {
                     if (stream.id().isEmpty()) {
                         view.checkNameConfirmed();
                     }
                     return view.stream();
-                })));
+                }))));
     }
 
     static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
@@ -157,14 +161,14 @@ public final class ReadOperations {
 
     private <T> CompletableFuture<T> startAt(
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
-        return view(stream).thenCompose(view -> {
+        return gate.run(() -> view(stream).thenCompose(view -> {
             // A client may have just looked the id up, so only a token ties an offset to its stream.
             if (from.kind() == StartPosition.Kind.OFFSET
                     || (stream.id().isEmpty() && from.kind() == StartPosition.Kind.TAIL)) {
                 view.checkNameConfirmed();
             }
             return positionCheck.run(view, from, read);
-        });
+        }));
     }
 
     private CompletableFuture<View> view(StreamRef stream) {
