@@ -35,27 +35,31 @@ public final class KafkaNodeIds {
     }
 
     /**
-     * Publishes the Kafka address of this proxy. Fails with IllegalArgumentException if another proxy has the same id.
+     * Waits until no other proxy has the id of this one. Fails with IllegalArgumentException if another proxy keeps it.
      *
      * @param url the URL of this proxy. A registration with this URL is left over from before a restart.
      * @param sessionTimeout how long the registration of a killed proxy remains. That proxy may be a predecessor with
      *     another URL, so a collision counts only if it lasts longer.
      */
-    static Promise<Void> claim(
+    static Promise<Void> awaitFree(
             ProcessRegistry registry, String url, HostPort address, Duration sessionTimeout, Loop loop) {
         String own = address.toString();
         Deadline deadline = Deadline.after(loop.clock(), sessionTimeout.multipliedBy(2));
-        return check(registry, url, own, loop)
-                .recoverWith(IllegalArgumentException.class, collision -> {
-                    LOG.warn("waiting for the registration of another proxy to expire: {}", collision.getMessage());
-                    return Retry.<Void>until(
-                            loop,
-                            deadline,
-                            BACKOFF,
-                            IllegalArgumentException.class::isInstance,
-                            () -> check(registry, url, own, loop));
-                })
-                .thenCompose(free -> registry.publishKafkaAddress(own))
+        return check(registry, url, own, loop).recoverWith(IllegalArgumentException.class, collision -> {
+            LOG.warn("waiting for the registration of another proxy to expire: {}", collision.getMessage());
+            return Retry.<Void>until(
+                    loop,
+                    deadline,
+                    BACKOFF,
+                    IllegalArgumentException.class::isInstance,
+                    () -> check(registry, url, own, loop));
+        });
+    }
+
+    /** Publishes the Kafka address after {@link #awaitFree}. Fails with IllegalArgumentException if another proxy has the same id. */
+    static Promise<Void> publish(ProcessRegistry registry, String url, HostPort address, Loop loop) {
+        String own = address.toString();
+        return loop.<Void>adopt(registry.publishKafkaAddress(own))
                 // Two proxies that start together can both pass the first check.
                 .thenCompose(published -> check(registry, url, own, loop));
     }

@@ -24,12 +24,13 @@ import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
-import java.time.Duration;
+import io.daybook.proxy.service.StreamService;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -155,17 +156,29 @@ public final class ProxyProcess implements AutoCloseable {
                 .withReader(namespaceConfig.reader().withReadAheadSize(READ_AHEAD));
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
         GroupSource groups;
+        StreamService service;
         try {
             groups = config.proxy().kafka().on() ? openGroups(namespace, lagLoop) : GroupSource.NONE;
             if (kafka != null) {
-                claimNodeId(namespace, server.url(), kafka, config.client().sessionTimeout(), loop);
+                joinNodeIdCheck(KafkaNodeIds.awaitFree(
+                        namespace.registry(),
+                        server.url(),
+                        kafka,
+                        config.client().sessionTimeout(),
+                        loop));
             }
-            server.serve(namespace, groups, cluster.loops(), access).join();
+            service = server.begin(namespace, cluster.loops(), access);
         } catch (RuntimeException failure) {
-            // The server takes ownership of the namespace only if serve() succeeds.
+            // The server takes ownership of the namespace only if begin() succeeds.
             closers.push(namespace::close);
             throw failure;
         }
+        // Other proxies send Kafka clients to a published address, so that port serves first. They offer streams
+        // through gRPC, which serves last, because a partition has no leader while its owner has no Kafka address.
+        if (kafka != null) {
+            joinNodeIdCheck(KafkaNodeIds.publish(namespace.registry(), server.url(), kafka, loop));
+        }
+        server.serve(service, groups);
 
         // The janitor is started last and is therefore closed first. Another proxy's janitor can then take over while
         // this proxy is still handing over its streams.
@@ -188,11 +201,9 @@ public final class ProxyProcess implements AutoCloseable {
                 .open(namespace, loop);
     }
 
-    private static void claimNodeId(
-            Namespace namespace, String url, HostPort kafka, Duration sessionTimeout, Loop loop) {
+    private static void joinNodeIdCheck(CompletableFuture<Void> check) {
         try {
-            KafkaNodeIds.claim(namespace.registry(), url, kafka, sessionTimeout, loop)
-                    .join();
+            check.join();
         } catch (CompletionException failure) {
             throw failure.getCause() instanceof IllegalArgumentException collision ? collision : failure;
         }

@@ -49,7 +49,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.ServiceLoader;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +58,7 @@ import org.jspecify.annotations.Nullable;
  * opened, because the namespace publishes their addresses. Until {@link #serve} is called, requests get status 503.
  * {@link ProxyProcess} performs these steps in order.
  *
- * <p>Thread safety: thread-safe. {@link #listen} and {@link #close} block.
+ * <p>Thread safety: thread-safe. {@link #listen}, {@link #begin} and {@link #close} block.
  */
 public final class ProxyServer implements AutoCloseable {
     private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(10);
@@ -213,20 +212,16 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /**
-     * Starts serving requests.
+     * Starts the components of the proxy, and serves the Kafka port if it is open.
      *
      * @param streams a namespace that was opened with the address {@link #url}; on success, this server takes ownership
      *     of it
-     * @param groups the Kafka consumer groups of {@code streams}, which the console shows
      * @param loops the loops of {@code streams}
-     * @return a future that completes when requests are served, or fails with Unavailable if the access rules cannot be
-     *     read
+     * @return the service to pass to {@link #serve}
+     * @throws CompletionException with Unavailable if the access rules cannot be read
      */
-    CompletableFuture<Void> serve(Namespace streams, GroupSource groups, Loops loops, AccessStore access) {
-        return authenticator.start(access).thenRun(() -> begin(streams, groups, loops));
-    }
-
-    private void begin(Namespace streams, GroupSource groups, Loops loops) {
+    StreamService begin(Namespace streams, Loops loops, AccessStore access) {
+        authenticator.start(access).join();
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, memory.streams(), loops);
         ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
@@ -236,18 +231,29 @@ public final class ProxyServer implements AutoCloseable {
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = current;
         StreamService service = new StreamService(current, proxies);
-        grpc.serve(service);
-        api = new HttpApi(service, authenticator);
         KafkaPort kafkaPort = kafka;
         if (kafkaPort != null) {
             kafkaPort.serve(service, current);
         }
+        return service;
+    }
+
+    /**
+     * Serves HTTP, gRPC and the console.
+     *
+     * @param service the result of {@link #begin}
+     * @param groups the Kafka consumer groups, which the console shows
+     */
+    void serve(StreamService service, GroupSource groups) {
+        ProxyComponents current = Objects.requireNonNull(serving, "the components have not been started");
+        grpc.serve(service);
+        api = new HttpApi(service, authenticator);
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
-            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams, groups);
+            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), current.namespace(), groups);
         }
         if (!config.failureTimeout().isZero()) {
-            owned.detectFailures(config.failureTimeout());
+            current.owned().detectFailures(config.failureTimeout());
         }
     }
 

@@ -25,8 +25,10 @@ final class KafkaNodeIdsTest {
         SimNode node = world.node(process);
         Instances registry = new Instances(node.metaStore(), LAYOUT, node.entropy(), node.loop("main"), url, "");
         return registry.register(SESSION_TIMEOUT)
-                .thenCompose(registered -> KafkaNodeIds.claim(
-                        registry, url, HostPort.parse(kafkaAddress), SESSION_TIMEOUT, node.loop("main")));
+                .thenCompose(registered -> KafkaNodeIds.awaitFree(
+                        registry, url, HostPort.parse(kafkaAddress), SESSION_TIMEOUT, node.loop("main")))
+                .thenCompose(
+                        free -> KafkaNodeIds.publish(registry, url, HostPort.parse(kafkaAddress), node.loop("main")));
     }
 
     @Test

@@ -28,7 +28,7 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server for Kafka clients. The port is bound first, because the namespace publishes its address. Until
+ * The server for Kafka clients. The port is bound first, so that a port in use fails the start early. Until
  * {@link #serve}, it closes each connection: a client that is connected waits, and does not look for another leader.
  *
  * <p>Connections have their own event loops, so that decompressing and converting records does not delay the loops that

@@ -17,7 +17,10 @@ final class GroupConnection implements AutoCloseable {
     private final Socket socket;
 
     GroupConnection(ProxyProcess proxy) throws IOException {
-        HostPort address = proxy.kafkaAddress().orElseThrow();
+        this(proxy.kafkaAddress().orElseThrow());
+    }
+
+    GroupConnection(HostPort address) throws IOException {
         socket = new Socket(address.host(), address.port());
         socket.setSoTimeout(60_000);
         socket.setTcpNoDelay(true);
