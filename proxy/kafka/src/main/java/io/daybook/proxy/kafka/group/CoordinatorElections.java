@@ -36,6 +36,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
 
     private final int nodeId;
     private final TopicCatalog catalog;
+    private final RestoreCheck restore;
     private final Timer loadTime;
     private final OffsetCursors cursors;
     private final CoordinatorThread executor = new CoordinatorThread("db-kafka-groups");
@@ -51,6 +52,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     CoordinatorElections(int nodeId, TopicCatalog catalog, CursorOperations cursorOperations, Metrics metrics) {
         this.nodeId = nodeId;
         this.catalog = catalog;
+        this.restore = new RestoreCheck(catalog::isRestoring, LOG::warn);
         this.cursors = new OffsetCursors(catalog, cursorOperations, shards.values(), executor);
         this.loadTime = metrics.timer("daybook.proxy.kafka.groups.load.seconds");
         metrics.gauge(
@@ -122,10 +124,8 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
                 .collect(Collectors.toSet());
         return names.isEmpty()
                 ? CompletableFuture.completedFuture(topics)
-                : catalog.isRestoring()
-                        .handle((restoring, failure) -> failure != null
-                                ? topics.withError(names, Errors.COORDINATOR_NOT_AVAILABLE)
-                                : restoring ? topics.withError(names, Errors.UNKNOWN_TOPIC_OR_PARTITION) : topics);
+                : restore.error(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.COORDINATOR_NOT_AVAILABLE)
+                        .thenApply(error -> error == Errors.NONE ? topics : topics.withError(names, error));
     }
 
     @Override

@@ -54,7 +54,7 @@ public final class GroupApis implements AutoCloseable {
                 2,
                 9,
                 new ConfirmingHandler(elections, new OffsetCommitHandler(catalog, elections)));
-        apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog)::delete));
+        apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog, elections)::delete));
         apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog, elections)::fetch));
         apis.add(ApiKeys.LIST_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::list));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));

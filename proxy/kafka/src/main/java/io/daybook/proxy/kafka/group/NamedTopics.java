@@ -71,6 +71,14 @@ final class NamedTopics {
         return lookups.values().stream().anyMatch(lookup -> lookup.join().error() == error);
     }
 
+    /** Returns the error after which the client must repeat the whole request, or NONE. */
+    Errors coordinatorError() {
+        return Stream.of(Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE)
+                .filter(this::any)
+                .findFirst()
+                .orElse(Errors.NONE);
+    }
+
     /** Returns the topics that were found. */
     List<Topic> found() {
         return lookups.values().stream()

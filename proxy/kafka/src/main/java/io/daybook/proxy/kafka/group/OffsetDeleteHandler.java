@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestPartition;
 import org.apache.kafka.common.message.OffsetDeleteRequestData.OffsetDeleteRequestTopic;
@@ -18,25 +19,31 @@ import org.apache.kafka.common.utils.BufferSupplier;
 /** Serves OffsetDelete. Only the partitions that exist and that the caller may read are passed on. */
 final class OffsetDeleteHandler {
     private final TopicCatalog catalog;
+    private final CoordinatorElections elections;
 
-    OffsetDeleteHandler(TopicCatalog catalog) {
+    OffsetDeleteHandler(TopicCatalog catalog, CoordinatorElections elections) {
         this.catalog = catalog;
+        this.elections = elections;
     }
 
     CompletableFuture<AbstractResponse> delete(CoordinatorRequest request) {
         OffsetDeleteRequestData data =
                 request.message(OffsetDeleteRequest.class).data();
         Stream<String> names = data.topics().stream().map(OffsetDeleteRequestTopic::name);
+        Stream<TopicPartition> partitions = data.topics().stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .map(partition -> new TopicPartition(topic.name(), partition.partitionIndex())));
         return request.ifPermitted(
                 data.groupId(),
                 () -> NamedTopics.lookUp(catalog, request.caller(), Action.READ, names)
+                        .thenCompose(topics -> elections.hideSuperseded(topics, data.groupId(), partitions))
                         .thenCompose(topics -> delete(request, data, topics)));
     }
 
     private static CompletableFuture<AbstractResponse> delete(
             CoordinatorRequest request, OffsetDeleteRequestData data, NamedTopics topics) {
-        if (topics.any(Errors.COORDINATOR_NOT_AVAILABLE)) {
-            return request.fail(Errors.COORDINATOR_NOT_AVAILABLE);
+        if (topics.coordinatorError() != Errors.NONE) {
+            return request.fail(topics.coordinatorError());
         }
         OffsetDeleteResponse.Builder response = new OffsetDeleteResponse.Builder();
         OffsetDeleteRequestData accepted = new OffsetDeleteRequestData().setGroupId(data.groupId());

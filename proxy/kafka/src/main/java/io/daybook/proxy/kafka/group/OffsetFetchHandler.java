@@ -18,18 +18,24 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves OffsetFetch. Offsets are looked up with the current id of their topic. The coordinator can still hold offsets
  * of a deleted topic, if their shard was not loaded at the time of the deletion.
  */
 final class OffsetFetchHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetFetchHandler.class);
+
     private final TopicCatalog catalog;
+    private final RestoreCheck restore;
     private final CoordinatorElections elections;
 
     OffsetFetchHandler(TopicCatalog catalog, CoordinatorElections elections) {
         this.elections = elections;
         this.catalog = catalog;
+        this.restore = new RestoreCheck(catalog::isRestoring, LOG::warn);
     }
 
     CompletableFuture<AbstractResponse> fetch(CoordinatorRequest request) {
@@ -86,20 +92,15 @@ final class OffsetFetchHandler {
     /** During a restore, a missing topic may return with its offsets, so the consumer must ask again instead of resetting its position. */
     private CompletableFuture<Errors> errorOfMissing(NamedTopics topics) {
         return topics.any(Errors.UNKNOWN_TOPIC_OR_PARTITION)
-                ? catalog.isRestoring()
-                        .handle((restoring, failure) ->
-                                failure != null || restoring ? Errors.UNSTABLE_OFFSET_COMMIT : Errors.NONE)
+                ? restore.error(Errors.UNSTABLE_OFFSET_COMMIT, Errors.UNSTABLE_OFFSET_COMMIT)
                 : CompletableFuture.completedFuture(Errors.NONE);
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetchFound(
             CoordinatorRequest request, OffsetFetchRequestGroup group, NamedTopics topics, Errors missing) {
         // To report no offset instead would make consumers start over.
-        for (Errors retriable : List.of(
-                Errors.NOT_COORDINATOR, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE)) {
-            if (topics.any(retriable)) {
-                return fail(request, group, retriable);
-            }
+        if (topics.coordinatorError() != Errors.NONE) {
+            return fail(request, group, topics.coordinatorError());
         }
         List<OffsetFetchRequestTopics> found = new ArrayList<>();
         List<OffsetFetchResponseTopics> others = new ArrayList<>();

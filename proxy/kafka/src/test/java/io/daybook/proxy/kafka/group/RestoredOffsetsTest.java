@@ -17,6 +17,7 @@ import io.daybook.proxy.kafka.KafkaProxies;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
@@ -69,6 +70,10 @@ final class RestoredOffsetsTest {
             assertThat(fetch(connection).errorCode()).isEqualTo(Errors.UNSTABLE_OFFSET_COMMIT.code());
             assertThatThrownBy(() -> admin.alterConsumerGroupOffsets(
                                     GROUP, Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(9)))
+                            .all()
+                            .get())
+                    .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
+            assertThatThrownBy(() -> admin.deleteConsumerGroupOffsets(GROUP, Set.of(new TopicPartition(TOPIC, 0)))
                             .all()
                             .get())
                     .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
