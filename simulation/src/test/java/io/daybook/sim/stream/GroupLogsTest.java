@@ -171,6 +171,75 @@ class GroupLogsTest {
     }
 
     @Test
+    void spreadsTheStreamsOfTheFirstProxyOverThoseThatStartLater() {
+        Proxy first = ownerOfAll();
+        List<Proxy> all = List.of(first, broker("http://b"), broker("http://c"));
+
+        sim.runFor(Duration.ofMinutes(2));
+
+        List<String> spread = coordinators(first);
+        List<String> preferred = firstChoices(RANKED);
+        IntStream.range(0, GroupLogs.COUNT)
+                .forEach(index -> assertThat(spread.get(index)).isIn(first.name, preferred.get(index)));
+        assertThat(all).allSatisfy(proxy -> assertThat(proxy.shards).isBetween(3, 8));
+        sim.runFor(Duration.ofMinutes(5));
+        assertThat(coordinators(first)).isEqualTo(spread);
+        assertThat(all).extracting(proxy -> proxy.losses).containsExactly(GroupLogs.COUNT - first.shards, 0, 0);
+    }
+
+    @Test
+    void keepsASingleStreamWhenItsFirstChoiceStarts() {
+        Proxy owner = owner(RANKED.get(1));
+        broker(RANKED.get(0));
+
+        sim.runFor(Duration.ofMinutes(2));
+
+        assertThat(owner.losses).isZero();
+    }
+
+    @Test
+    void backsOffFromAProxyThatAcquiresNoStream() {
+        Proxy first = ownerOfAll();
+        world.await(world.process("http://b").registry().publishKafkaAddress("b:9092"));
+
+        sim.runFor(Duration.ofMinutes(5));
+
+        assertThat(first.losses).isEqualTo(3);
+        assertThat(first.shards).isEqualTo(GroupLogs.COUNT);
+    }
+
+    @Test
+    void spreadsNoStreamDuringOrJustAfterAnOutage() {
+        Proxy first = ownerOfAll();
+        broker("http://b");
+        sim.runFor(Duration.ofSeconds(25));
+
+        sim.metadata().outage(true);
+        sim.runFor(Duration.ofSeconds(45));
+        sim.metadata().outage(false);
+        sim.runFor(Duration.ofSeconds(20));
+
+        assertThat(first.losses).isZero();
+    }
+
+    @Test
+    void spreadsNoStreamToAProxyOnProbation() {
+        Proxy first = ownerOfAll();
+        Proxy second = broker("http://b");
+        second.namespace
+                .registry()
+                .allowEviction(Duration.ofSeconds(1), () -> CompletableFuture.completedFuture(null), () -> {});
+        sim.runFor(Duration.ofSeconds(1));
+
+        SimProxyLinks.evict(sim, world.layout(), second.owned);
+        sim.runFor(Duration.ofMinutes(9));
+        assertThat(first.losses).isZero();
+
+        sim.runFor(Duration.ofMinutes(4));
+        assertThat(second.shards).isPositive();
+    }
+
+    @Test
     void takesOverIfThePreferredSuccessorHangs() {
         List<Proxy> proxies = brokers();
         world.await(proxies.get(2).logs.coordinator(INDEX));
@@ -404,12 +473,22 @@ class GroupLogsTest {
 
     /** Starts proxies with a Kafka address, in the order of {@link #RANKED}. */
     private List<Proxy> brokers() {
-        List<Proxy> proxies = RANKED.stream().map(Proxy::new).toList();
-        proxies.forEach(proxy -> world.await(proxy.namespace
-                .registry()
-                .publishKafkaAddress(URI.create(proxy.name).getHost() + ":9092")));
+        List<Proxy> proxies = RANKED.stream().map(this::broker).toList();
         sim.runFor(Duration.ofSeconds(1));
         return proxies;
+    }
+
+    private Proxy broker(String name) {
+        Proxy proxy = new Proxy(name);
+        world.await(
+                proxy.namespace.registry().publishKafkaAddress(URI.create(name).getHost() + ":9092"));
+        return proxy;
+    }
+
+    private Proxy ownerOfAll() {
+        Proxy proxy = broker("http://a");
+        assertThat(coordinators(proxy)).containsOnly(proxy.name);
+        return proxy;
     }
 
     private List<String> coordinators(Proxy asked) {
@@ -477,6 +556,7 @@ class GroupLogsTest {
         private final GroupLogs logs;
         private @Nullable GroupLog current;
         private int shards;
+        private int losses;
 
         Proxy(String name) {
             this.name = name;
@@ -502,6 +582,7 @@ class GroupLogsTest {
         public void onLost(GroupLog log) {
             current = null;
             shards--;
+            losses++;
         }
 
         GroupLog log() {

@@ -117,6 +117,22 @@ final class GroupLogOwnership {
                         .recover(StreamException.class, unconfirmed -> Optional.empty());
     }
 
+    boolean isOwner() {
+        return log != null;
+    }
+
+    /** Returns whether the last check found another proxy with this URL to be the live owner. */
+    boolean isOwnedBy(String address) {
+        return address.equals(otherOwner);
+    }
+
+    /** Releases the stream if this proxy owns it. The proxies then compete for it in the order of their turns. */
+    void handOver() {
+        if (log != null) {
+            release(log, Duration.ZERO);
+        }
+    }
+
     /** Reports that this proxy's turn may have come earlier. */
     void onSuccessionChanged() {
         if (vacancy != null) {
@@ -133,9 +149,7 @@ final class GroupLogOwnership {
     /** Stops competing for the stream. The promise completes when this proxy has released the stream. */
     Promise<Void> decline() {
         accepting = false;
-        if (log != null) {
-            release(log, Duration.ZERO);
-        }
+        handOver();
         return released;
     }
 

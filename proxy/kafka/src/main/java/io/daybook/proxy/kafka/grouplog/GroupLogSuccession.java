@@ -4,6 +4,7 @@ import io.daybook.namespace.ProcessRegistry;
 import io.daybook.proxy.owned.ProxyRanking;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -26,10 +27,18 @@ final class GroupLogSuccession {
     }
 
     void onProxiesChanged(List<ProcessRegistry.Registration> proxies) {
-        Stream<String> accepting = proxies.stream()
-                .filter(proxy -> !proxy.kafkaAddress().isEmpty() && !proxy.draining())
-                .map(ProcessRegistry.Registration::address);
+        Stream<String> accepting =
+                proxies.stream().filter(GroupLogSuccession::isCandidate).map(ProcessRegistry.Registration::address);
         candidates = Stream.concat(accepting, Stream.of(self)).distinct().toList();
+    }
+
+    static boolean isCandidate(ProcessRegistry.Registration proxy) {
+        return !proxy.kafkaAddress().isEmpty() && !proxy.draining();
+    }
+
+    /** Returns the URL of the first choice for a stream, unless that is this proxy. */
+    Optional<String> preferredOther(String stream) {
+        return Optional.of(ProxyRanking.sorted(stream, candidates).get(0)).filter(first -> !first.equals(self));
     }
 
     /** Returns the time from the end of a stream's ownership until this proxy's turn. */

@@ -28,7 +28,7 @@ import org.slf4j.event.Level;
 /**
  * The system streams that hold the state of all consumer groups. The proxy that owns a stream coordinates its groups.
  * A stream is created when a client first looks for its coordinator. Its owner keeps the stream until that proxy is
- * drained, stops or fails.
+ * drained, stops or fails, or until the {@link GroupLogBalancer} moves it.
  *
  * <p>Thread safety: all methods may be called from any thread. The state is confined to the main loop.
  */
@@ -82,6 +82,7 @@ public final class GroupLogs implements AutoCloseable {
     private final Listener listener;
     private final PeriodicTask discovery;
     private final GroupLogSuccession succession;
+    private final GroupLogBalancer balancer;
 
     // The streams that are known to exist, by index.
     private final TreeMap<Integer, GroupLogOwnership> streams = new TreeMap<>();
@@ -124,6 +125,7 @@ public final class GroupLogs implements AutoCloseable {
         this.policy = policy;
         this.listener = listener;
         this.succession = new GroupLogSuccession(self);
+        this.balancer = new GroupLogBalancer(streams.values(), succession, system, loop);
         this.discovery = new PeriodicTask(loop, "the search for group streams", DISCOVERY_INTERVAL, this::discover);
     }
 
@@ -135,6 +137,8 @@ public final class GroupLogs implements AutoCloseable {
                 transfers.addDrainParticipant(this::applyAcceptance);
                 stopWatches.add(system.watchNames(discovery::trigger));
                 stopWatches.add(namespace.registry().subscribe(Redirects::isProxy, this::onProxiesChanged)::close);
+                stopWatches.add(system.watchConnection(connected -> balancer.onConnectionChanged()));
+                balancer.start();
                 discovery.start(Duration.ZERO);
                 applyAcceptance();
             }
@@ -198,6 +202,7 @@ public final class GroupLogs implements AutoCloseable {
 
     private void onProxiesChanged(List<ProcessRegistry.Registration> proxies) {
         succession.onProxiesChanged(proxies);
+        balancer.onProxiesChanged(proxies);
         streams.values().forEach(GroupLogOwnership::onSuccessionChanged);
     }
 
@@ -261,6 +266,7 @@ public final class GroupLogs implements AutoCloseable {
     @Override
     public void close() {
         discovery.close();
+        balancer.close();
         loop.execute(() -> {
             closed = true;
             stopWatches.forEach(Runnable::run);

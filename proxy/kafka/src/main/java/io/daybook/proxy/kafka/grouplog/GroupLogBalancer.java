@@ -1,0 +1,143 @@
+package io.daybook.proxy.kafka.grouplog;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
+import io.daybook.namespace.ProcessRegistry.Registration;
+import io.daybook.namespace.SystemStreams;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Spreads the group streams after proxies have joined. Each round releases at most one stream, whose first choice in the
+ * {@link GroupLogSuccession} has been available for a while and owns fewer streams. If that proxy does not acquire the
+ * stream, for example because it is still reading the topics, the next one does, and further attempts back off.
+ *
+ * <p>Thread safety: confined to the main loop, except {@link #close}.
+ */
+final class GroupLogBalancer {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupLogBalancer.class);
+
+    private static final Duration INTERVAL = Duration.ofSeconds(5);
+    private static final Duration SETTLING_TIME = Duration.ofSeconds(30);
+    private static final int DOUBLINGS_MAX = 7;
+
+    /** With a smaller difference, a move would pause groups without improving the balance. */
+    private static final int DIFFERENCE_MIN = 2;
+
+    private final Collection<GroupLogOwnership> streams;
+    private final GroupLogSuccession succession;
+    private final SystemStreams system;
+    private final Loop loop;
+    private final PeriodicTask rounds;
+
+    // The proxies that may receive streams, by URL.
+    private Map<String, Peer> peers = Map.of();
+    private @Nullable Move lastMove;
+
+    private record Move(GroupLogOwnership ownership, Peer to) {}
+
+    /** @param streams a live view of all group streams */
+    GroupLogBalancer(
+            Collection<GroupLogOwnership> streams, GroupLogSuccession succession, SystemStreams system, Loop loop) {
+        this.streams = streams;
+        this.succession = succession;
+        this.system = system;
+        this.loop = loop;
+        this.rounds = new PeriodicTask(loop, "balancing the group streams", INTERVAL, this::balance);
+    }
+
+    void start() {
+        rounds.start(INTERVAL);
+    }
+
+    void close() {
+        rounds.close();
+    }
+
+    void onProxiesChanged(List<Registration> proxies) {
+        Map<String, Registration> latest = new TreeMap<>();
+        proxies.stream()
+                .sorted(Comparator.comparingLong(Registration::createdMillis))
+                .forEach(proxy -> latest.put(proxy.address(), proxy));
+        Map<String, Peer> next = new TreeMap<>();
+        latest.forEach((address, proxy) -> {
+            if (GroupLogSuccession.isCandidate(proxy) && !proxy.silent() && !proxy.onProbation()) {
+                Peer known = peers.get(address);
+                next.put(address, known != null && known.registration.equals(proxy) ? known : new Peer(proxy));
+            }
+        });
+        peers = next;
+    }
+
+    /** Restarts the waiting times, because the other proxies may have lost the metadata store too. */
+    void onConnectionChanged() {
+        peers.values().forEach(Peer::postpone);
+    }
+
+    private Promise<Void> balance() {
+        if (lastMove != null
+                && !lastMove.ownership().isOwnedBy(lastMove.to().registration.address())) {
+            lastMove.to().failures++;
+            lastMove.to().postpone();
+        }
+        lastMove = null;
+        // No proxy could acquire a stream that is released during an outage, so the metadata store must respond first.
+        return choose().map(move -> loop.adopt(
+                                system.claim(move.ownership().stream().id()))
+                        .thenRun(() -> choose().ifPresent(this::release)))
+                .orElseGet(() -> loop.completed(null));
+    }
+
+    private Optional<Move> choose() {
+        List<GroupLogOwnership> owned =
+                streams.stream().filter(GroupLogOwnership::isOwner).toList();
+        for (GroupLogOwnership ownership : owned) {
+            Optional<Peer> to = succession
+                    .preferredOther(ownership.stream().name())
+                    .filter(address -> owned.size() - countOwnedBy(address) >= DIFFERENCE_MIN)
+                    .map(peers::get)
+                    .filter(peer -> peer.settled.expired(loop.clock()));
+            if (to.isPresent()) {
+                return Optional.of(new Move(ownership, to.get()));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private long countOwnedBy(String address) {
+        return streams.stream().filter(each -> each.isOwnedBy(address)).count();
+    }
+
+    private void release(Move move) {
+        LOG.info(
+                "this proxy has more group streams than {}; releasing stream {}",
+                move.to().registration.address(),
+                move.ownership().stream().name());
+        lastMove = move;
+        move.ownership().handOver();
+    }
+
+    private final class Peer {
+        private final Registration registration;
+        private Deadline settled = Deadline.after(loop.clock(), SETTLING_TIME);
+        private int failures;
+
+        Peer(Registration registration) {
+            this.registration = registration;
+        }
+
+        void postpone() {
+            settled = Deadline.after(loop.clock(), SETTLING_TIME.multipliedBy(1L << Math.min(DOUBLINGS_MAX, failures)));
+        }
+    }
+}
