@@ -38,6 +38,10 @@ final class StreamWorld {
     NamespaceConfig config = NamespaceConfig.DEFAULT;
     // The number of linearizable metadata reads by all processes.
     int metadataReads;
+
+    // The highest number of those reads that were in flight together.
+    int concurrentReadsMax;
+    private int concurrentReads;
     // Linearizable reads fail for the paths that end with this suffix.
     String unreadable = "nothing";
 
@@ -88,7 +92,10 @@ final class StreamWorld {
                             refused.completeExceptionally(new MetaException(MetaException.Kind.UNAVAILABLE, "unread"));
                             return refused;
                         }
-                        return super.getLinearizable(path, loop);
+                        concurrentReadsMax = Math.max(concurrentReadsMax, ++concurrentReads);
+                        Promise<@Nullable Node> read = super.getLinearizable(path, loop);
+                        read.onComplete(found -> concurrentReads--, failure -> concurrentReads--);
+                        return read;
                     }
 
                     @Override

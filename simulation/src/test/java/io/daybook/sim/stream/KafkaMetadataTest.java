@@ -23,11 +23,14 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +52,10 @@ import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the Metadata API of one proxy while other processes and the metadata store change around it. */
 final class KafkaMetadataTest {
@@ -332,6 +338,113 @@ final class KafkaMetadataTest {
         world.sim.runFor(Duration.ofMinutes(2));
 
         assertThat(world.metadataReads - reads).isLessThan(50);
+    }
+
+    @Test
+    void rereadsTopicsLateAndSlowlyAfterAReconnection() {
+        checkRereading(100, 1);
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @CsvSource({"100000, 1", "100, 50"})
+    void rereadsALargeNamespaceWithinTheSameLimits(int topics, int partitions) {
+        checkRereading(topics, partitions);
+    }
+
+    private void checkRereading(int topics, int partitions) {
+        int seconds = 3 + topics * partitions / 100;
+        IntStream.range(0, topics).forEach(i -> create("t" + i, partitions));
+        // The coordinator lists the topics at its start, and after unknown changes.
+        world.await(metadata.catalog().all());
+        metadata.catalog().onChange(metadata.catalog()::all);
+        world.sim.runFor(Duration.ofSeconds(seconds));
+        world.sim.metadata().outage(true);
+        world.sim.runFor(Duration.ofSeconds(8));
+        world.sim.metadata().outage(false);
+        int readsBefore = world.metadataReads;
+
+        assertThat(requestsDuring(Duration.ofMillis(4_900))).isLessThan(30);
+
+        world.concurrentReadsMax = 0;
+        for (int second = 0; second < seconds; second++) {
+            // A listing of the names takes up to 514 requests.
+            assertThat(requestsDuring(Duration.ofSeconds(1))).isLessThan(1_600);
+        }
+        assertThat(world.concurrentReadsMax).isLessThanOrEqualTo(8);
+        assertThat(world.metadataReads - readsBefore).isBetween(2 * topics, 2 * topics + 30);
+    }
+
+    private long requestsDuring(Duration time) {
+        long before = world.sim.node(SELF).metaStore().requests();
+        world.sim.runFor(time);
+        return world.sim.node(SELF).metaStore().requests() - before;
+    }
+
+    private void missChanges(Runnable changes) {
+        world.sim.runFor(Duration.ofSeconds(2));
+        world.await(metadata.catalog().all());
+        world.sim.network().cutBoth(SELF, SimWorld.METADATA);
+        world.sim.runFor(Duration.ofSeconds(15));
+        changes.run();
+        world.sim.network().healAll();
+    }
+
+    @Test
+    void neitherStallsClientsNorPilesUpReadsWhileTheStoreIsSlowAfterAnOutage() {
+        IntStream.range(0, 30).forEach(i -> create("t" + i, 1));
+        missChanges(() -> {});
+        world.sim.runFor(Duration.ofSeconds(3));
+        world.sim.node(SELF).metaStore().stall(Duration.ofSeconds(1));
+
+        CompletableFuture<Topic> lookup = metadata.catalog().topic("t29");
+        world.sim.runFor(Duration.ofMillis(300));
+        assertThat(lookup).isCompleted();
+
+        world.sim.runFor(Duration.ofSeconds(1));
+        int reads = world.metadataReads;
+        assertThat(world.sim.runUntil(() -> world.metadataReads > reads + 8, Duration.ofSeconds(10)))
+                .isTrue();
+        world.sim.node(SELF).metaStore().stall(Duration.ofSeconds(3));
+        assertThat(requestsDuring(Duration.ofSeconds(2))).isLessThan(10);
+    }
+
+    @Test
+    void reportsATopicThatGrewWhileTheProxyWasDisconnected() {
+        StreamId id = world.await(application.create("grown")).id();
+        create("unchanged", 1);
+        missChanges(() -> world.await(application.topics().grow("grown", id, 2)));
+        List<String> reported = new ArrayList<>();
+        metadata.catalog().onTopicChange(reported::add);
+
+        world.sim.runFor(Duration.ofSeconds(10));
+
+        assertThat(reported).containsExactly("grown");
+    }
+
+    @Test
+    void listsNoIdTwiceAfterAMissedRename() {
+        create("a", 1);
+        missChanges(() -> {
+            world.await(application.rename("a", "b"));
+            create("a", 1);
+        });
+        CompletableFuture<Void> changed = new CompletableFuture<>();
+        metadata.catalog().onChange(() -> changed.complete(null));
+
+        List<Topic> listed =
+                world.await(changed.thenCompose(reported -> metadata.catalog().all()));
+
+        assertThat(listed).extracting(Topic::id).hasSize(2).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void failsTheCheckForARestoreImmediatelyDuringAnOutage() {
+        settle();
+        world.sim.metadata().outage(true);
+        world.sim.runFor(Duration.ofSeconds(8));
+
+        assertThat(metadata.catalog().isRestoring()).isCompletedExceptionally();
     }
 
     @Test

@@ -22,7 +22,10 @@ public interface TopicCatalog {
     /** Returns the topic with an id. */
     CompletableFuture<Topic> topic(Uuid id);
 
-    /** Returns all topics, sorted by name. */
+    /**
+     * Returns all topics, sorted by name, for background work. After the first call, reads are rate-limited, and a topic
+     * can be outdated. The callbacks later report a change of its id or partition count.
+     */
     CompletableFuture<List<Topic>> all();
 
     /** Finds out whether a metadata restore is in progress, during which a missing topic may return. */

@@ -6,6 +6,8 @@ import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.SharedRequest;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
@@ -28,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * configuration or partition count. Any other change rereads only its partition. Otherwise topics expire.
  * While the metadata store is disconnected, the last known state is returned immediately.
  *
- * <p>Thread safety: thread-safe.
+ * <p>Thread safety: thread-safe, except that events and background reads are confined to the loop.
  */
 final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener {
     /** The maximum age of a topic that is requested by name or id. */
@@ -73,7 +76,11 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     /** For each read in flight, the streams that have changed since it began. It may turn out that they belong to its topic. */
     private final Map<Object, Set<StreamId>> changedDuringReads = new ConcurrentHashMap<>();
 
+    private final TopicReadPacer pacer;
+    private final SharedRequest<List<Topic>> listings;
+
     private volatile boolean connected = true;
+    private boolean listedOnce;
 
     /** A partition of a cached topic. */
     private record Place(String topic, int index) {}
@@ -88,6 +95,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         this.events = events;
         this.store = store;
         this.loop = loop;
+        this.pacer = new TopicReadPacer(loop);
+        this.listings = new SharedRequest<>(this::list, loop);
         this.topics = cacheBuilder(loop)
                 .<String, RefreshingValue<Topic>>removalListener(
                         (name, value, cause) -> forgetPartitions(value == null ? null : value.peek()))
@@ -145,10 +154,42 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     void onConnectionChanged(boolean next) {
         connected = next;
+        pacer.onConnectionChanged(next);
+        if (!next) {
+            onOutage();
+        }
     }
 
-    boolean isConnected() {
-        return connected;
+    /** The store is slow while all processes reconnect. That must not stall the clients that were served without it. */
+    private void onOutage() {
+        topics.asMap().values().forEach(RefreshingValue::onOutage);
+    }
+
+    boolean isBackgroundPaused() {
+        return pacer.isPaused();
+    }
+
+    /** Returns a topic for which no client waits. If it must be read, the {@link TopicReadPacer} decides when. */
+    CompletableFuture<Topic> topicInBackground(String name, Duration maxAge) {
+        if (reportsAllChanges() && peek(name) != null && !isInvalidated(name)) {
+            return topic(name, maxAge);
+        }
+        return pacer.turn()
+                .thenCompose(turn -> loop.<Topic>adopt(topic(name, maxAge)))
+                .whenComplete((topic, failure) ->
+                        pacer.onRead(failure == null ? topic.partitions().size() : 1))
+                .thenCompose(topic -> endOfRead(name).thenApply(ended -> topic));
+    }
+
+    /** A caller gets the last known state if a read is slow. Background reads would then pile up. */
+    private Promise<Void> endOfRead(String name) {
+        RefreshingValue<Topic> cached = topics.policy().getIfPresentQuietly(name);
+        if (cached == null) {
+            return loop.completed(null);
+        }
+        Promise<Void> ended = loop.promise();
+        cached.afterRead(() -> ended.complete(null));
+        return ended;
     }
 
     /** Returns whether a topic is cached, or can be added without displacing another. */
@@ -180,7 +221,15 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 .thenApply(CachingTopicCatalog::toTopic)
                 .thenApply(topic -> {
                     namesById.put(topic.id(), name);
-                    forgetPartitions(peek(name));
+                    Topic before = peek(name);
+                    forgetPartitions(before);
+                    if (before != null
+                            && (!before.id().equals(topic.id())
+                                    || before.partitions().size()
+                                            != topic.partitions().size())) {
+                        // A listing may have returned the earlier state.
+                        reportChange(name);
+                    }
                     for (Topic.Partition each : topic.partitions()) {
                         StreamId id = each.stream().id().orElseThrow();
                         partitions.put(id, new Place(name, each.index()));
@@ -294,13 +343,37 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     @Override
     public CompletableFuture<List<Topic>> all() {
-        return Futures.own(names().thenCompose(all -> Async.<String, @Nullable Topic>map(
+        return Futures.own(Async.on(loop, listings::next));
+    }
+
+    private Promise<List<Topic>> list() {
+        if (!listedOnce) {
+            // The proxy coordinates no group until it has this list, so the rate is not limited.
+            return list(READ_PARALLELISM, name -> topic(name, LIST_MAX_AGE))
+                    .whenComplete((all, failure) -> listedOnce = failure == null);
+        }
+        // After a missed rename, the last known states have one id under two names.
+        return list(TopicReadPacer.PARALLELISM, this::lastKnownOrRead)
+                .thenCompose(all -> all.stream().map(Topic::id).distinct().count() == all.size()
+                        ? loop.completed(all)
+                        : list(TopicReadPacer.PARALLELISM, name -> topicInBackground(name, LIST_MAX_AGE)));
+    }
+
+    private Promise<List<Topic>> list(int parallelism, Function<String, CompletableFuture<Topic>> lookup) {
+        List<String> last = listedOnce && pacer.isPaused() ? names.peek() : null;
+        return loop.<List<String>>adopt(last != null ? CompletableFuture.completedFuture(last) : names())
+                .thenCompose(all -> Async.<String, @Nullable Topic>map(
                         loop,
                         all,
-                        READ_PARALLELISM,
-                        name -> topic(name, LIST_MAX_AGE)
-                                .exceptionallyCompose(failure -> omitUnlessRetriable(name, failure))))
-                .thenApply(found -> found.stream().filter(Objects::nonNull).toList()));
+                        parallelism,
+                        name -> lookup.apply(name).exceptionallyCompose(failure -> omitUnlessRetriable(name, failure))))
+                .thenApply(found -> found.stream().filter(Objects::nonNull).toList());
+    }
+
+    /** Leaves an outdated topic to the {@link TopicPrefetcher}, unless that could miss it. */
+    private CompletableFuture<Topic> lastKnownOrRead(String name) {
+        Topic last = reportsAllChanges() && partitions.size() < TOPICS_MAX ? peek(name) : null;
+        return last != null ? CompletableFuture.completedFuture(last) : topicInBackground(name, LIST_MAX_AGE);
     }
 
     /** Omits a topic that was deleted after the listing, or is damaged. One such topic must not hide all others. */
@@ -316,7 +389,11 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     @Override
     public CompletableFuture<Boolean> isRestoring() {
-        return store.isRestoring();
+        // The later requests of a connection, such as heartbeats, wait behind the one that needs this check.
+        return connected
+                ? Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "checking for a restore", store.isRestoring())
+                : CompletableFuture.failedFuture(new StreamException.Unavailable(
+                        StreamException.Outcome.NOT_APPLIED, "the metadata store is disconnected", null));
     }
 
     @Override
@@ -335,11 +412,15 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     /** Reports that streams may have been created, renamed or deleted. */
     void onNamesChanged() {
         invalidateAll();
-        callbacks.forEach(Runnable::run);
+        pacer.resumed().thenRun(() -> callbacks.forEach(Runnable::run));
     }
 
     @Override
     public void onUnknownChanges() {
+        if (reportsAllChanges()) {
+            // The watches have resumed.
+            onOutage();
+        }
         onNamesChanged();
     }
 

@@ -180,6 +180,11 @@ final class RefreshingValue<T> {
         }
     }
 
+    /** Reports an outage. Until a read has succeeded, callers wait only briefly before they get the last value. */
+    synchronized void onOutage() {
+        storeUnavailable = true;
+    }
+
     /** Makes the next {@link #get} read the store. */
     synchronized void invalidate() {
         invalidations++;

@@ -32,7 +32,6 @@ final class TopicPrefetcher implements MetadataCache.Listener, AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final int TOPICS_PER_ROUND_MAX = 500;
-    private static final int READ_PARALLELISM = 4;
 
     /** More changes than this are replaced by a listing. */
     private static final int CHANGES_MAX = 10_000;
@@ -79,13 +78,17 @@ final class TopicPrefetcher implements MetadataCache.Listener, AutoCloseable {
     }
 
     private Promise<Void> runRound() {
-        if (!catalog.isConnected()) {
+        if (catalog.isBackgroundPaused()) {
             return loop.completed(null);
         }
         Map<String, Boolean> exists = new TreeMap<>();
         return listIfDue()
                 .thenCompose(ready -> Async.forEachWhile(
-                        loop, takeDue(), READ_PARALLELISM, () -> !rounds.isClosed(), name -> read(name, exists)))
+                        loop,
+                        takeDue(),
+                        TopicReadPacer.PARALLELISM,
+                        () -> !rounds.isClosed(),
+                        name -> read(name, exists)))
                 .thenRun(() -> catalog.amendNames(exists));
     }
 
@@ -116,7 +119,7 @@ final class TopicPrefetcher implements MetadataCache.Listener, AutoCloseable {
             listingDue |= !catalog.hasCurrentNames();
             return loop.completed(null);
         }
-        return loop.<Topic>adopt(catalog.topic(name))
+        return loop.<Topic>adopt(catalog.topicInBackground(name, CachingTopicCatalog.MAX_AGE))
                 .thenRun(() -> {
                     exists.put(name, true);
                     if (catalog.isInvalidated(name)) {
