@@ -82,13 +82,15 @@ public record StartPosition(
         return new StartPosition(Kind.TOKEN, token.offset(), token);
     }
 
-/**
- * Returns an offset that is known to belong to a stream, as a token without hints.
- *
- * @hidden
- */
-@Internal
-public static StartPosition offsetIn(StreamId stream, long offset) { return token(new PositionToken(stream, offset, 0, 0)); }
+    /**
+     * Returns an offset that is known to belong to a stream, as a token without hints.
+     *
+     * @hidden
+     */
+    @Internal
+    public static StartPosition offsetIn(StreamId stream, long offset) {
+        return token(new PositionToken(stream, offset, 0, 0));
+    }
 
     /**
      * Returns the position of the first record that was appended at or after a time, or the tail if there is none.

@@ -108,15 +108,17 @@ class RollingUpgradeTest {
                 return;
             }
             long began = System.nanoTime();
-            CompletableFuture.completedFuture(completed.get()).thenCompose(number -> append.apply(number).thenRun(() -> {})).whenComplete((result, failure) -> {
-                if (failure != null) {
-                    ended.completeExceptionally(failure);
-                    return;
-                }
-                longestNanosByStep.merge(step, System.nanoTime() - began, Math::max);
-                completed.incrementAndGet();
-                APPEND_DELAY.execute(this::next);
-            });
+            CompletableFuture.completedFuture(completed.get())
+                    .thenCompose(number -> append.apply(number).thenRun(() -> {}))
+                    .whenComplete((result, failure) -> {
+                        if (failure != null) {
+                            ended.completeExceptionally(failure);
+                            return;
+                        }
+                        longestNanosByStep.merge(step, System.nanoTime() - began, Math::max);
+                        completed.incrementAndGet();
+                        APPEND_DELAY.execute(this::next);
+                    });
         }
     }
 
@@ -203,7 +205,10 @@ class RollingUpgradeTest {
             client.create(
                     stream,
                     i < 2 ? StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)) : StreamConfig.DEFAULT);
-            StreamWriter writer = client.async().openWriter(stream).orTimeout(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+            StreamWriter writer = client.async()
+                    .openWriter(stream)
+                    .orTimeout(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .join();
             new Load(stream, number -> writer.append(LogRecord.of(text(number)))).next();
         }
         new Load("old-client", number -> {
@@ -226,7 +231,8 @@ class RollingUpgradeTest {
     /** Restarts one server, waits until the cluster is healthy and all streams advance, and returns the status. */
     private String restart(String action, Server server, boolean current) throws IOException, InterruptedException {
         step = action + " " + server.name;
-        steps.add(step);System.out.println(step);
+        steps.add(step);
+        System.out.println(step);
         server.restart(current);
         return awaitHealthy();
     }

@@ -179,7 +179,7 @@ record NamedStream(
                             .metadata(id)
                             .thenCompose(metadata -> Async.on(streamLoop(), () -> {
                                 ContestedName.checkConfirmed(metadata);
-Promise<CursorRecord> moved = new CursorMove(
+                                Promise<CursorRecord> moved = new CursorMove(
                                                 components.cursors(),
                                                 components.leases(),
                                                 metadata,

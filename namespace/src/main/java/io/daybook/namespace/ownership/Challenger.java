@@ -74,11 +74,16 @@ final class Challenger {
     }
 
     /** The read shows that the store still commits writes, and that the node is not a later one, whose versions start at 0 again. */
-    private Promise<Verdict> evict(String path, long createdTransaction, int version, boolean silent, BooleanSupplier permitted) {
+    private Promise<Verdict> evict(
+            String path, long createdTransaction, int version, boolean silent, BooleanSupplier permitted) {
         Deadline prompt = Deadline.after(loop.clock(), READ_TIME_MAX);
         return store.getLinearizable(path, loop).thenCompose(node -> {
-if (node == null || node.createdTransaction() != createdTransaction || !permitted.getAsBoolean()) { return loop.completed(Verdict.ABANDONED); }
-if (silent && prompt.expired(loop.clock())) { return loop.completed(node.version() == version ? Verdict.ABANDONED : Verdict.ALIVE); }
+            if (node == null || node.createdTransaction() != createdTransaction || !permitted.getAsBoolean()) {
+                return loop.completed(Verdict.ABANDONED);
+            }
+            if (silent && prompt.expired(loop.clock())) {
+                return loop.completed(node.version() == version ? Verdict.ABANDONED : Verdict.ALIVE);
+            }
             return store.delete(path, version, loop)
                     .thenApply(deleted -> Verdict.EVICTED)
                     .recoverWith(MetaException.class, failure -> switch (failure.kind()) {

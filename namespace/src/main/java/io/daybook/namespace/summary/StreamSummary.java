@@ -102,11 +102,11 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
         if (consumer.records() <= consumer.truncated()) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
-        return Futures.own(
-                stream.openReader(StartPosition.offsetIn(stream.id(), consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
-                        .thenCompose(reader ->
-                                reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
-                        .thenApply(StreamSummary::firstTimestamp));
+        return Futures.own(stream.openReader(
+                        StartPosition.offsetIn(stream.id(), consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
+                .thenCompose(
+                        reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
+                .thenApply(StreamSummary::firstTimestamp));
     }
 
     private static OptionalLong firstTimestamp(Records records) {

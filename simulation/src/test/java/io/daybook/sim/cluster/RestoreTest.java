@@ -987,7 +987,8 @@ class RestoreTest {
         for (CompletableFuture<?> refused : List.of(
                 namespace.openWriter("s"),
                 namespace.openReader("s"),
-                namespace.openReader("s", StartPosition.offset(15)),world.await(namespace.open("s")).moveCursor("c", 5, false, false),
+                namespace.openReader("s", StartPosition.offset(15)),
+                world.await(namespace.open("s")).moveCursor("c", 5, false, false),
                 namespace.openCursor("s", "c", CursorOptions.DEFAULT),
                 readAtProxy(StreamRef.named("s"), 5))) {
             assertThatThrownBy(() -> world.await(refused))

@@ -184,8 +184,10 @@ final class FailureDetector {
             missedPings = MISSED_PINGS_MAX;
             // The wait for a process that has ended is shorter than a pending challenge or a backoff.
             boolean ended = absent && !wasAbsent;
-if (ended) { ticksToWait = 0; }
-if (ended && mayEvict()) {
+            if (ended) {
+                ticksToWait = 0;
+            }
+            if (ended && mayEvict()) {
                 challenge();
             } else {
                 challengeIfSuspected();

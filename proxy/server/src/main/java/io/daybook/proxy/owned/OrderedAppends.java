@@ -228,8 +228,8 @@ final class OrderedAppends implements Appends {
                 && currentOwner.equals(target.unreachableProxy())
                 && !currentOwner.isEmpty()
                 && hops < OtherProxies.HOPS_MAX) {
-// An owner that this session has presumed dead may have responded since.
-target = target.presumingAlive();
+            // An owner that this session has presumed dead may have responded since.
+            target = target.presumingAlive();
             owner = proxies.appends(currentOwner, target, hops + 1);
         } else if (owner != null || !(failure instanceof StreamException.Closed)) {
             // A local writer closes when a rename or a deletion begins. Acquiring the stream again shows the outcome.

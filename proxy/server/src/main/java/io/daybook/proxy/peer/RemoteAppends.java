@@ -65,11 +65,14 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
         return result;
     }
 
-/** An append after the end of the call was never sent, whatever has become of the earlier ones. */
-private static StreamException unsent(StreamException end) {
-return end instanceof StreamException.Unavailable unavailable && end.outcome() == Outcome.UNKNOWN && !unavailable.isFinal()
- ? new StreamException.Unavailable(Outcome.NOT_APPLIED, String.valueOf(end.getMessage()), end) : end;
-}
+    /** An append after the end of the call was never sent, whatever has become of the earlier ones. */
+    private static StreamException unsent(StreamException end) {
+        return end instanceof StreamException.Unavailable unavailable
+                        && end.outcome() == Outcome.UNKNOWN
+                        && !unavailable.isFinal()
+                ? new StreamException.Unavailable(Outcome.NOT_APPLIED, String.valueOf(end.getMessage()), end)
+                : end;
+    }
 
     @Override
     public void onNext(AppendResponse response) {

@@ -8,6 +8,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.RunningProxies;
+import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.Forwarder.Route;
@@ -61,6 +62,23 @@ class ProxyCallsTest {
             assertThat(unrelated).isNotDone();
             calls.cancelCalls(url(failed));
             calls.cancelCalls(url(other));
+        }
+    }
+
+    @Test
+    void reportsAnAppendAfterTheEndOfItsSessionAsNotApplied() throws Exception {
+        try (Server failed = startHungProxy();
+                Appends session = calls.appends(url(failed), new Target("s", 1, ""), 1)) {
+            CompletableFuture<?> sent = session.append(RECORDS, AppendOptions.DEFAULT);
+            Awaiting.until("the call arrives", () -> received.size() == 1);
+            calls.cancelCalls(url(failed));
+            Awaiting.until("the call ends", sent::isDone);
+
+            assertThatThrownBy(session.append(RECORDS, AppendOptions.DEFAULT)::join)
+                    .cause()
+                    .isInstanceOfSatisfying(
+                            StreamException.Unavailable.class,
+                            failure -> assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED));
         }
     }
 
