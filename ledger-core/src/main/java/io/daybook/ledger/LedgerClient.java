@@ -191,7 +191,7 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
-     * Checks whether two bookies, or the only registered one, respond promptly. A client that cannot check reports true.
+     * Checks whether three writable bookies, or all if there are fewer, respond promptly. A client that cannot check reports true.
      *
      * @hidden
      */

@@ -17,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether two bookies respond, which is the usual ack quorum. One suffices if no other is registered.
+ * Finds out whether three writable bookies respond, which a new ledger usually needs. Fewer suffice if no others are registered.
  *
  * <p>Thread safety: confined to the loop.
  */
 final class ReachabilityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ReachabilityCheck.class);
-    private static final int RESPONSES = 2;
+    private static final int RESPONSES = 3;
 
     /** After this time, all other bookies are asked too. */
     private static final Duration HEDGE_DELAY = Duration.ofMillis(500);
@@ -56,7 +56,7 @@ final class ReachabilityCheck {
     private List<BookieId> leastSilentFirst() {
         Membership registered = clientLoop.membership();
         Map<BookieId, Long> silence = new TreeMap<>();
-        Stream.concat(registered.writable().keySet().stream(), registered.readOnly().keySet().stream())
+        registered.writable().keySet()
                 .forEach(bookie -> silence.put(bookie, clientLoop.bookies().silentNanos(bookie)));
         return silence.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())

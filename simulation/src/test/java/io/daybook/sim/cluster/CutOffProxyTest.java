@@ -53,7 +53,7 @@ class CutOffProxyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1})
+    @ValueSource(ints = {0, 1, 2})
     void continuesAppendsAtTheOtherProxy(int reachableBookies) {
         cut(owner, reachableBookies);
 

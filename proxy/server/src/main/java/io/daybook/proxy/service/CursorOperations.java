@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.stream.StreamInfo;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -151,7 +152,7 @@ public final class CursorOperations {
      * from it at first, and would later skip the records before it.
      */
     private CompletableFuture<Void> requireReached(LogStream stream, long offset, Cleanup cleanup) {
-        return stream.tail().thenCompose(tail -> {
+        return cache.describeConfirmed(stream.id()).thenApply(StreamInfo::tail).thenCompose(tail -> {
             if (offset <= tail) {
                 return CompletableFuture.completedFuture(null);
             }
