@@ -75,6 +75,14 @@ public interface AppendEffects<T> {
     /** Schedules a call of {@link AppendProtocol#onChangeRetry} after a backoff. */
     void retryChange(long backoffNanos);
 
+    /** Schedules a call of {@link AppendProtocol#onMembersRetry} after a backoff, unless one is scheduled. */
+    default void retryMembers() {}
+
+    /** Returns whether a writer without replacements may still wait for its failed bookies (R46j). */
+    default boolean mayAwaitMembers() {
+        return false;
+    }
+
     /** Reports a successful append. Called in entry id order. */
     void acknowledged(T waiter, long entry);
 

@@ -338,6 +338,7 @@ public final class AppendProtocol<T> {
         if (mode == Mode.CHANGING && !changeOverdue) {
             trace.note("the change is overdue: continuing with the bookies that stay");
             changeOverdue = true;
+            scheduleMembersRetry();
             advance();
         }
     }
@@ -348,6 +349,31 @@ public final class AppendProtocol<T> {
         if (returnedSlots != 0) {
             trace.note("available again: %s", change.describe(returnedSlots));
             restore(returnedSlots);
+        }
+    }
+
+    /** Resends to the failed bookies that an ack quorum needs, after {@link AppendEffects#retryMembers} (R46j). */
+    void onMembersRetry() {
+        long slots = irreplaceableSlots();
+        if (slots != 0) {
+            trace.note("tried again for the ack quorum: %s", change.describe(slots));
+            restore(slots);
+        }
+        maybeChange();
+    }
+
+    /** Returns the failed slots that an ack quorum needs, and that cannot be replaced until the metadata store responds. */
+    private long irreplaceableSlots() {
+        long needed = change.failed() & ensemble.writeSetsWithoutAckQuorum(change.failed());
+        if (mode == Mode.CHANGING && changeOverdue) {
+            return needed & ~leavingSlots;
+        }
+        return mode == Mode.RUN && effects.isMetadataSuspended() ? needed : 0;
+    }
+
+    private void scheduleMembersRetry() {
+        if (irreplaceableSlots() != 0) {
+            effects.retryMembers();
         }
     }
 
@@ -648,12 +674,16 @@ public final class AppendProtocol<T> {
             restoreOneLaggard();
         }
         restoreNeeded(effects.isMetadataSuspended());
+        scheduleMembersRetry();
         if (change.anyFailed()) {
             retries.schedule();
         }
     }
 
     private void maybeChange() {
+        if (mode == Mode.CHANGING) {
+            scheduleMembersRetry();
+        }
         if (mode != Mode.RUN || !change.anyFailed()) {
             return;
         }
@@ -674,6 +704,12 @@ public final class AppendProtocol<T> {
         if ((plan.verdict() == EnsembleChange.Verdict.TOO_FEW || effects.isMetadataSuspended())
                 && restoreNeeded(true)) {
             maybeChange();
+            return;
+        }
+        if (irreplaceableSlots() != 0
+                && (plan.verdict() == EnsembleChange.Verdict.CHANGE || effects.mayAwaitMembers())) {
+            // Neither a new ensemble nor a new ledger can be written now (R46j).
+            effects.retryMembers();
             return;
         }
         if (plan.verdict() == EnsembleChange.Verdict.CHANGE

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * Watches the registrations of the bookies in a ledger's ensemble (its members), so that a writer reacts to a change
  * without waiting for an append to fail (R46e, R46g). This class reports a member that stays unregistered, is
  * read-only, or has lost data, and repeats the report while the condition lasts. It also detects that a failed member
- * has restarted.
+ * has restarted, and times the retries of failed members (R46j).
  *
  * <p>Thread safety: confined to the writer's loop.
  */
@@ -28,6 +28,7 @@ final class MemberWatch {
      */
     private static final Duration ABSENCE_GRACE = Duration.ofSeconds(15);
 
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
@@ -61,6 +62,10 @@ final class MemberWatch {
     private final Map<BookieId, Membership> failures = new TreeMap<>();
 
     private long failuresLac = -1;
+    // The last entry that had to wait for a retry, and when it began to wait.
+    private long stalledEntry = -1;
+    private long stalledSinceNanos;
+    private boolean retryScheduled;
     private boolean graceRunning;
     private boolean reportScheduled;
 
@@ -132,6 +137,30 @@ final class MemberWatch {
     boolean mayHaveRecovered(BookieId bookie) {
         Membership atFailure = failuresLac == protocol.lastAddConfirmed() ? failures.get(bookie) : null;
         return atFailure == null || membership.get().hasRegisteredSince(atFailure, bookie);
+    }
+
+    /** Runs {@code retry} after a short delay, unless one is scheduled. Each connection adds its own backoff. */
+    void scheduleRetry(Runnable retry) {
+        if (!isRetrying() && !protocol.idle()) {
+            stalledEntry = protocol.lastAddConfirmed() + 1;
+            stalledSinceNanos = loop.clock().nanos();
+        }
+        if (!retryScheduled) {
+            retryScheduled = true;
+            loop.schedule(RETRY_DELAY.toNanos(), () -> {
+                retryScheduled = false;
+                retry.run();
+            });
+        }
+    }
+
+    /** Returns whether the oldest pending entry has had to wait for a retry. */
+    boolean isRetrying() {
+        return stalledEntry > protocol.lastAddConfirmed();
+    }
+
+    boolean hasRetriedFor(Duration limit) {
+        return isRetrying() && loop.clock().nanos() - stalledSinceNanos >= limit.toNanos();
     }
 
     private void awaitMissing() {

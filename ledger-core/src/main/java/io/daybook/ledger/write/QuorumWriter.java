@@ -688,7 +688,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public void bookieFailed(BookieId bookie, String why) {
-        LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
+        if (!members.isRetrying() || members.mayHaveRecovered(bookie)) {
+            LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
+        }
         clientLoop.quarantine().add(bookie, why);
         members.onFailed(bookie);
         missingCopies.start();
@@ -697,6 +699,16 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public void retrySlot(int slot, int generation, long backoffNanos) {
         loop.schedule(backoffNanos, () -> event(() -> protocol.onSlotRetry(slot, generation)));
+    }
+
+    @Override
+    public void retryMembers() {
+        members.scheduleRetry(() -> event(protocol::onMembersRetry));
+    }
+
+    @Override
+    public boolean mayAwaitMembers() {
+        return !members.hasRetriedFor(clientLoop.config().quarantine());
     }
 
     @Override

@@ -190,6 +190,7 @@ public final class WriterSituation implements StateMachine.Driven {
         conflict(m, "conflict: closed further on", s -> s.writer.metadata().withClosed(1, 20));
         conflict(m, "conflict: closed below our end", s -> s.writer.metadata().withClosed(-1, 0));
         m.event("write overdue", "onChangeOverdue()", s -> s.writer.onChangeOverdue());
+        m.event("member retry due", "onMembersRetry()", s -> s.writer.onMembersRetry());
         m.event("record gone", "onDeleted()", s -> s.writer.onDeleted());
         m.event("metadata away", "onMetadataUnavailable", s -> s.writer.onMetadataUnavailable("No answer.", null));
         m.event("metadata refused", "onMetadataRefused", s -> s.writer.onMetadataRefused("No.", null));

@@ -171,6 +171,57 @@ class BookieFailoverTest {
         append(writer, 3);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3, 0", "3, 8", "4, 0", "4, 8"})
+    void reconnectsToTwoMembersDuringAMetadataOutage(int bookies, int breakSeconds) {
+        keep(bookies);
+        LedgerWriter writer = create();
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+
+        appendAcrossBreak(writer, breakSeconds, 0, 1);
+
+        world.metadata().outage(false);
+        world.runFor(HANG);
+        assertThat(world.await(writer.close()).lastEntry()).isEqualTo(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4})
+    void reconnectsToAStayingMemberWhileAChangeIsOverdue(int breakSeconds) {
+        LedgerWriter writer = create();
+        member(writer, 0).node().kill();
+        world.metadata().loseNextReply(true);
+        node.metaStore().stall(Duration.ofMillis(100));
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        world.runFor(Duration.ofMillis(50));
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        promptly(interrupted);
+
+        appendAcrossBreak(writer, breakSeconds, 1);
+
+        assertThat(world.await(writer.decisions())).contains("overdue").doesNotContain("postponed");
+        world.metadata().outage(false);
+        world.runFor(HANG);
+        LedgerReader recovered = world.await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
+        assertThat(world.await(recovered.readBytes(0, 5))).hasSize(6);
+    }
+
+    @Test
+    void failsALedgerWhoseMembersStayDownDuringAMetadataOutage() {
+        keep(3);
+        LedgerWriter writer = create();
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+        member(writer, 0).node().kill();
+        member(writer, 1).node().kill();
+        CompletableFuture<Long> stalled = writer.append(ENTRY);
+
+        assertThat(world.runUntil(stalled::isDone, HANG)).isTrue();
+        assertThatThrownBy(() -> world.await(stalled)).isInstanceOf(LedgerException.NotEnoughBookies.class);
+    }
+
     @Test
     void takesABookieBackWhenAnotherFailsDuringAMetadataOutage() {
         ClientConfig config =
@@ -285,6 +336,24 @@ class BookieFailoverTest {
         append(writer, 3);
 
         assertThat(promptly(delivered)).containsExactly(ENTRY);
+    }
+
+    /** Appends four entries. The connections to {@code slots} break while the first one is in flight. */
+    private void appendAcrossBreak(LedgerWriter writer, int breakSeconds, int... slots) {
+        for (int slot : slots) {
+            world.network().cutBoth(node.name(), member(writer, slot).node().name());
+        }
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        world.runFor(Duration.ofMillis(20));
+        for (int slot : slots) {
+            world.network().reset(node.name(), member(writer, slot).node().name());
+        }
+        world.runFor(Duration.ofSeconds(breakSeconds));
+        world.network().healAll();
+        // A connection attempt that began during the break may have to time out first.
+        world.runFor(Duration.ofMillis(breakSeconds == 0 ? 300 : 3500));
+        promptly(interrupted);
+        append(writer, 3);
     }
 
     /** Pauses a member until an add has timed out. It is healthy afterwards. */
