@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,7 +55,9 @@ final class ReachabilityCheck {
     private List<BookieId> leastSilentFirst() {
         Membership registered = clientLoop.membership();
         Map<BookieId, Long> silence = new TreeMap<>();
-        registered.writable().keySet()
+        registered
+                .writable()
+                .keySet()
                 .forEach(bookie -> silence.put(bookie, clientLoop.bookies().silentNanos(bookie)));
         return silence.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())

@@ -383,7 +383,11 @@ record NamedStream(
         return directory()
                 .metadata(id)
                 .thenCompose(metadata -> Async.on(streamLoop, () -> {
-                    if (resumedEpoch.isEmpty() && options.start().kind() == StartPosition.Kind.OFFSET) { ContestedName.checkConfirmed(metadata); } else { ContestedName.check(metadata); }
+                    if (resumedEpoch.isEmpty() && options.start().kind() == StartPosition.Kind.OFFSET) {
+                        ContestedName.checkConfirmed(metadata);
+                    } else {
+                        ContestedName.check(metadata);
+                    }
                     Supplier<CompletableFuture<Long>> start =
                             () -> options.start().kind() == StartPosition.Kind.HEAD
                                     ? streamLoop.completed(metadata.head())

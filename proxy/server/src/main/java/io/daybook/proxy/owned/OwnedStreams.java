@@ -1,11 +1,11 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.exec.SharedRequest;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.SharedRequest;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
@@ -68,7 +68,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final CountBalancer countBalancer;
     private final RegisteredProxies registered;
     private final RecoveryForReaders readerRecovery;
-private final SharedRequest<Boolean> bookieChecks;
+    private final SharedRequest<Boolean> bookieChecks;
     private final List<ProcessRegistry.Subscription> subscriptions;
     private volatile @Nullable FailureDetector detector;
     private volatile @Nullable CutOffDetector cutOffDetector;
@@ -104,7 +104,8 @@ private final SharedRequest<Boolean> bookieChecks;
         this.namespace = namespace;
         this.self = self;
         this.proxies = proxies;
-        this.loops = loops;this.bookieChecks = new SharedRequest<>(() -> main.adopt(namespace.reachesBookies()), main);
+        this.loops = loops;
+        this.bookieChecks = new SharedRequest<>(() -> main.adopt(namespace.reachesBookies()), main);
         this.registered = new RegisteredProxies(proxies, main);
         this.placement = new Placement(namespace, self, proxies, registered, main);
         OwnerWaits waits = new OwnerWaits(registered, proxies, main);
@@ -275,7 +276,9 @@ private final SharedRequest<Boolean> bookieChecks;
 
     /** Checks whether this proxy accepts streams and reaches the bookies. Concurrent callers share a check. */
     public CompletableFuture<Boolean> canStore() {
-        return transfers.isDraining() ? CompletableFuture.completedFuture(false) : Async.on(loops.of(0), bookieChecks::next);
+        return transfers.isDraining()
+                ? CompletableFuture.completedFuture(false)
+                : Async.on(loops.of(0), bookieChecks::next);
     }
 
     /** Returns the response to a ping, without waiting for any loop. */

@@ -1,6 +1,5 @@
 package io.daybook.proxy.service;
 
-import io.daybook.stream.StreamInfo;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -12,6 +11,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
