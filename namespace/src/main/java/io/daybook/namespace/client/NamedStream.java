@@ -1,5 +1,7 @@
 package io.daybook.namespace.client;
 
+import io.daybook.namespace.metadata.MetadataRetry;
+import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
@@ -197,7 +199,7 @@ record NamedStream(
     public CompletableFuture<List<CursorInfo>> cursors() {
         return lifecycle.call(() -> directory()
                 .metadata(id)
-                .thenCompose(exists -> components.cursors().list(id, loop()))
+                .thenCompose(exists -> MetadataRetry.run(loop(), "list the cursors of " + this, Outcome.NOT_APPLIED, () -> components.cursors().list(id, loop())))
                 .thenApply(all -> all.entrySet().stream()
                         .map(each -> info(each.getKey(), each.getValue()))
                         .toList()));
@@ -213,14 +215,14 @@ record NamedStream(
         }
         return lifecycle.call(() -> directory()
                 .metadata(id)
-                .thenCompose(exists -> components.cursors().read(id, parsed, loop()))
+                .thenCompose(exists -> readCursor(parsed, loop()))
                 .thenApply(found -> Optional.ofNullable(found).map(stored -> info(cursor, stored.value()))));
     }
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
         return lifecycle.call(
-                () -> directory().deleteCursor(streamName(), id, StreamName.ofCursor(cursor), nameVersion));
+                () -> checkNameConfirmed().thenCompose(confirmed -> directory().deleteCursor(streamName(), id, StreamName.ofCursor(cursor), nameVersion)));
     }
 
     @Override
@@ -383,7 +385,7 @@ record NamedStream(
         return directory()
                 .metadata(id)
                 .thenCompose(metadata -> Async.on(streamLoop, () -> {
-                    if (resumedEpoch.isEmpty() && options.start().kind() == StartPosition.Kind.OFFSET) {
+                    if (resumedEpoch.isEmpty()) {
                         ContestedName.checkConfirmed(metadata);
                     } else {
                         ContestedName.check(metadata);
@@ -451,9 +453,7 @@ record NamedStream(
         if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
             return components.readers().resolve(id, position);
         }
-        return components
-                .cursors()
-                .read(id, StreamName.ofCursor(cursor), streamLoop())
+        return readCursor(StreamName.ofCursor(cursor), streamLoop())
                 .thenApply(found -> {
                     if (found == null) {
                         throw StreamException.NotFound.ofCursor(
@@ -463,6 +463,15 @@ record NamedStream(
                     return found.value().getOffset();
                 });
     }
+
+private Promise<CursorNodes.@Nullable Stored> readCursor(StreamName cursor, Loop caller) {
+return MetadataRetry.<CursorNodes.@Nullable Stored>run(caller, "read cursor '%s' of %s".formatted(cursor, this), Outcome.NOT_APPLIED, () -> components.cursors().read(id, cursor, caller));
+}
+
+/** Fails with Unavailable if a restore may have given this stream the name of the one that the caller means. */
+private Promise<Void> checkNameConfirmed() {
+return directory().metadata(id).thenAccept(ContestedName::checkConfirmed);
+}
 
     /**
      * Completes once the local clock has been compared with the clock of the metadata store. The first call starts

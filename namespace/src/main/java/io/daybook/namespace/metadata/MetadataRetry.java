@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Retries metadata operations of a namespace while the store is unavailable or another process wins a race. */
-final class MetadataRetry {
+public final class MetadataRetry {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration BACKOFF = Duration.ofMillis(100);
 
@@ -26,7 +26,7 @@ final class MetadataRetry {
      * @param action describes the operation in the error message, after the word "cannot"
      * @param outcome the outcome to report with Unavailable, after a timeout or if the store rejects this client
      */
-    static <T extends @Nullable Object> Promise<T> run(
+    public static <T extends @Nullable Object> Promise<T> run(
             Loop loop, String action, Outcome outcome, Supplier<? extends CompletionStage<T>> attempt) {
         return Retry.<T>until(
                         loop,

@@ -1,5 +1,6 @@
 package io.daybook.namespace.metadata;
 
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -242,7 +243,7 @@ public final class TopicDirectory {
         List<List<Op>> transactions = new ArrayList<>(List.of(transaction));
         int transactionBytes = 0;
         for (Versioned<StreamMetadata> partition : partitions) {
-            StreamMetadata current = partition.value();
+            StreamMetadata current = partition.value();ContestedName.checkConfirmed(current);
             TopicConfig before = TopicConfigFormat.read(current);
             TopicConfig after = change.apply(before);
             StreamMetadata next = TopicConfigFormat.write(current, after);

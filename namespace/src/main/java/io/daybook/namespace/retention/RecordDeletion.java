@@ -1,5 +1,6 @@
 package io.daybook.namespace.retention;
 
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
@@ -93,8 +94,8 @@ public final class RecordDeletion {
         StreamMetadataHandle handle = new StreamMetadataHandle(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
         return Async.on(loop, () -> handle.read(deadline()))
-                .thenCompose(before -> handle.change(
-                                mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
+                .thenApply(before -> { ContestedName.checkConfirmed(before); return before; })
+.thenCompose(before -> handle.change(mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
                         .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
 

@@ -175,7 +175,9 @@ class GroupLogsTest {
         Proxy first = ownerOfAll();
         List<Proxy> all = List.of(first, broker("http://b"), broker("http://c"));
 
-        sim.runFor(Duration.ofMinutes(2));
+        sim.runFor(Duration.ofMinutes(5));
+assertThat(first.losses).isZero();
+sim.runFor(Duration.ofMinutes(3));
 
         List<String> spread = coordinators(first);
         List<String> preferred = firstChoices(RANKED);
@@ -192,7 +194,7 @@ class GroupLogsTest {
         Proxy owner = owner(RANKED.get(1));
         broker(RANKED.get(0));
 
-        sim.runFor(Duration.ofMinutes(2));
+        sim.runFor(Duration.ofMinutes(8));
 
         assertThat(owner.losses).isZero();
     }
@@ -202,9 +204,9 @@ class GroupLogsTest {
         Proxy first = ownerOfAll();
         world.await(world.process("http://b").registry().publishKafkaAddress("b:9092"));
 
-        sim.runFor(Duration.ofMinutes(5));
+        sim.runFor(Duration.ofMinutes(20));
 
-        assertThat(first.losses).isEqualTo(3);
+        assertThat(first.losses).isEqualTo(2);
         assertThat(first.shards).isEqualTo(GroupLogs.COUNT);
     }
 
@@ -212,7 +214,7 @@ class GroupLogsTest {
     void spreadsNoStreamDuringOrJustAfterAnOutage() {
         Proxy first = ownerOfAll();
         broker("http://b");
-        sim.runFor(Duration.ofSeconds(25));
+        sim.runFor(Duration.ofSeconds(355));
 
         sim.metadata().outage(true);
         sim.runFor(Duration.ofSeconds(45));
@@ -235,7 +237,7 @@ class GroupLogsTest {
         sim.runFor(Duration.ofMinutes(9));
         assertThat(first.losses).isZero();
 
-        sim.runFor(Duration.ofMinutes(4));
+        sim.runFor(Duration.ofMinutes(10));
         assertThat(second.shards).isPositive();
     }
 

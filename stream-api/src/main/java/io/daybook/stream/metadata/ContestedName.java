@@ -37,7 +37,7 @@ public final class ContestedName {
         return isMarked(stream)
                 ? new StreamException.Unavailable(
                         Outcome.NOT_APPLIED,
-                        "stream %s was restored from a backup, but its name had passed to another stream since; rename or delete it, or keep it with 'daybook cluster resume-gc'"
+                        "stream %s was restored from a backup, but its name had passed to another stream since; rename or delete it; to keep the name, rename it and rename it back"
                                 .formatted(stream.name()),
                         null)
                 : null;
@@ -57,7 +57,7 @@ public final class ContestedName {
         if (RestoreMutations.isHeld(stream)) {
             throw new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "stream %s was restored from a backup, and its name may have passed to another stream since; retry after 'daybook cluster restore' has reconciled it, or read from the head or a position token"
+                    "stream %s was restored from a backup, and its name may have passed to another stream since; retry after 'daybook cluster restore' has reconciled it"
                             .formatted(stream.name()),
                     null);
         }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.StreamException;
@@ -46,10 +47,11 @@ final class Dispatcher {
 
     /**
      * Unwraps a failure. If a closed loop has rejected a task, the proxy is shutting down, so the failure is reported
-     * as Unavailable.
+     * as Unavailable. So is a failure of the metadata store.
      */
     static Throwable normalize(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
+if (failure instanceof MetaException) { return new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(failure.getMessage()), failure); }
         return failure instanceof RejectedExecutionException
                 ? new StreamException.Unavailable(
                         Outcome.UNKNOWN, "this proxy is shutting down; retry at another proxy", failure)

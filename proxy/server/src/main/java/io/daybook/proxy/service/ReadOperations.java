@@ -164,7 +164,7 @@ public final class ReadOperations {
         return gate.run(() -> view(stream).thenCompose(view -> {
             // A client may have just looked the id up, so only a token ties an offset to its stream.
             if (from.kind() == StartPosition.Kind.OFFSET
-                    || (stream.id().isEmpty() && from.kind() == StartPosition.Kind.TAIL)) {
+                    || (stream.id().isEmpty() && from.kind() != StartPosition.Kind.TOKEN)) {
                 view.checkNameConfirmed();
             }
             return positionCheck.run(view, from, read);

@@ -28,8 +28,11 @@ final class GroupLogBalancer {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLogBalancer.class);
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
-    private static final Duration SETTLING_TIME = Duration.ofSeconds(30);
-    private static final int DOUBLINGS_MAX = 7;
+
+/** A move restarts the timeouts of a rebalance, so those that an outage has caused must have ended. Clients allow five minutes by default. */
+private static final Duration SETTLING_TIME = Duration.ofMinutes(6);
+
+    private static final int DOUBLINGS_MAX = 4;
 
     /** With a smaller difference, a move would pause groups without improving the balance. */
     private static final int DIFFERENCE_MIN = 2;
