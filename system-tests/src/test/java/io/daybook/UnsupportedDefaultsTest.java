@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 final class UnsupportedDefaultsTest {
     /**
-     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last six are
+     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last nine are
      * internal.
      */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
@@ -37,6 +37,9 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.registry",
             "ProxyNamespace.systemStreams",
             "ProxyNamespace.topics",
+            "ProxyNamespace.reachesBookies",
+            "ProxyNamespace.setCutOff",
+            "ProxyStream.moveCursor",
             "ProxyStream.resumeCursor");
 
     @Test

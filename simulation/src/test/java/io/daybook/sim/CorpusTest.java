@@ -8,6 +8,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,7 +64,7 @@ final class CorpusTest {
     void shrinksFailingRunToRelevantDecisions() {
         Scenario planted = SimRunner.scenario("takeover!FENCE_IN_MEMORY");
         long seed = 1;
-        // The bug needs about five decisions, so a shorter run could not shrink that far.
+        // The bug needs about five decisions, so a shorter run might not shrink.
         for (ScenarioResult run = planted.run(seed, WITHOUT_TRACE);
                 run.passed() || run.decisions().size() < 30;
                 run = planted.run(seed, WITHOUT_TRACE)) {
@@ -76,7 +77,17 @@ final class CorpusTest {
         Matcher report = Pattern.compile("with (\\d+) of its (\\d+) decisions.*--replay '([^']*)'", Pattern.DOTALL)
                 .matcher(written.toString(StandardCharsets.UTF_8));
         assertThat(report.find()).as("a report of shrinking").isTrue();
-        assertThat(5 * Integer.parseInt(report.group(1))).isLessThanOrEqualTo(Integer.parseInt(report.group(2)));
-        assertThat(SimReplay.replay(report.group(3)).failure()).isNotNull();
+        assertThat(Integer.parseInt(report.group(1))).isLessThan(Integer.parseInt(report.group(2)));
+        ScenarioResult shrunk = SimReplay.replay(report.group(3));
+        assertThat(shrunk.failure()).isNotNull();
+        // How far a run shrinks depends on its seed, but every decision that remains must be needed.
+        for (var decision : shrunk.decisions()) {
+            var others = new LinkedHashSet<>(shrunk.decisions());
+            others.remove(decision);
+            ScenarioResult without = planted.run(seed, WITHOUT_TRACE.withKept(others));
+            assertThat(without.passed() || !without.invariant().equals(shrunk.invariant()))
+                    .as("%s is needed", decision)
+                    .isTrue();
+        }
     }
 }
