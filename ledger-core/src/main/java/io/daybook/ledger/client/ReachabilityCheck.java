@@ -55,8 +55,7 @@ final class ReachabilityCheck {
     private List<BookieId> leastSilentFirst() {
         Membership registered = clientLoop.membership();
         Map<BookieId, Long> silence = new TreeMap<>();
-        registered
-                .writable()
+        (registered.writable().isEmpty() ? registered.readOnly() : registered.writable())
                 .keySet()
                 .forEach(bookie -> silence.put(bookie, clientLoop.bookies().silentNanos(bookie)));
         return silence.entrySet().stream()

@@ -1,7 +1,5 @@
 package io.daybook.namespace.client;
 
-import io.daybook.namespace.metadata.MetadataRetry;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
@@ -14,6 +12,8 @@ import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.metadata.MetadataRetry;
 import io.daybook.namespace.metadata.NameRelease;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
@@ -199,7 +199,11 @@ record NamedStream(
     public CompletableFuture<List<CursorInfo>> cursors() {
         return lifecycle.call(() -> directory()
                 .metadata(id)
-                .thenCompose(exists -> MetadataRetry.run(loop(), "list the cursors of " + this, Outcome.NOT_APPLIED, () -> components.cursors().list(id, loop())))
+                .thenCompose(exists -> MetadataRetry.run(
+                        loop(),
+                        "list the cursors of " + this,
+                        Outcome.NOT_APPLIED,
+                        () -> components.cursors().list(id, loop())))
                 .thenApply(all -> all.entrySet().stream()
                         .map(each -> info(each.getKey(), each.getValue()))
                         .toList()));
@@ -221,8 +225,9 @@ record NamedStream(
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return lifecycle.call(
-                () -> checkNameConfirmed().thenCompose(confirmed -> directory().deleteCursor(streamName(), id, StreamName.ofCursor(cursor), nameVersion)));
+        return lifecycle.call(() -> checkNameConfirmed()
+                .thenCompose(confirmed ->
+                        directory().deleteCursor(streamName(), id, StreamName.ofCursor(cursor), nameVersion)));
     }
 
     @Override
@@ -340,10 +345,6 @@ record NamedStream(
 
     /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
-        // A proxy checks the name once per request, and then reopens its readers at their offsets.
-        if (cache == null && start.kind() == StartPosition.Kind.OFFSET && !SystemStreams.isSystemName(name)) {
-            return components.readers().openConfirmed(id, start, options).thenApply(lifecycle::trackReader);
-        }
         CompletableFuture<StreamReader> opened = needsNamespace(start)
                 ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
                         .thenCompose(offset -> openResolved(StartPosition.offset(offset), options))
@@ -366,9 +367,13 @@ record NamedStream(
     }
 
     private Promise<StreamReader> openResolved(StartPosition start, ReaderOptions options) {
-        return cache == null
-                ? components.readers().open(id, start, options)
-                : cache.snapshot(id).thenCompose(snapshot -> snapshot.openReader(start, options));
+        if (cache != null) {
+            // A proxy checks the name once per request, and then reopens its readers at their offsets.
+            return cache.snapshot(id).thenCompose(snapshot -> snapshot.openReader(start, options));
+        }
+        return ContestedName.needsConfirmation(start) && !SystemStreams.isSystemName(name)
+                ? components.readers().openConfirmed(id, start, options)
+                : components.readers().open(id, start, options);
     }
 
     /**
@@ -453,25 +458,28 @@ record NamedStream(
         if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
             return components.readers().resolve(id, position);
         }
-        return readCursor(StreamName.ofCursor(cursor), streamLoop())
-                .thenApply(found -> {
-                    if (found == null) {
-                        throw StreamException.NotFound.ofCursor(
-                                "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
-                                        .formatted(cursor));
-                    }
-                    return found.value().getOffset();
-                });
+        return readCursor(StreamName.ofCursor(cursor), streamLoop()).thenApply(found -> {
+            if (found == null) {
+                throw StreamException.NotFound.ofCursor(
+                        "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
+                                .formatted(cursor));
+            }
+            return found.value().getOffset();
+        });
     }
 
-private Promise<CursorNodes.@Nullable Stored> readCursor(StreamName cursor, Loop caller) {
-return MetadataRetry.<CursorNodes.@Nullable Stored>run(caller, "read cursor '%s' of %s".formatted(cursor, this), Outcome.NOT_APPLIED, () -> components.cursors().read(id, cursor, caller));
-}
+    private Promise<CursorNodes.@Nullable Stored> readCursor(StreamName cursor, Loop caller) {
+        return MetadataRetry.<CursorNodes.@Nullable Stored>run(
+                caller,
+                "read cursor '%s' of %s".formatted(cursor, this),
+                Outcome.NOT_APPLIED,
+                () -> components.cursors().read(id, cursor, caller));
+    }
 
-/** Fails with Unavailable if a restore may have given this stream the name of the one that the caller means. */
-private Promise<Void> checkNameConfirmed() {
-return directory().metadata(id).thenAccept(ContestedName::checkConfirmed);
-}
+    /** Fails with Unavailable if a restore may have given this stream the name of the one that the caller means. */
+    private Promise<Void> checkNameConfirmed() {
+        return directory().metadata(id).thenAccept(ContestedName::checkConfirmed);
+    }
 
     /**
      * Completes once the local clock has been compared with the clock of the metadata store. The first call starts

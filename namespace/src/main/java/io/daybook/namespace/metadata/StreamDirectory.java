@@ -220,7 +220,8 @@ public final class StreamDirectory {
     public Promise<Void> configure(
             StreamName name, StreamId id, UnaryOperator<StreamConfig> change, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
-        return metadata(id).thenCompose(current -> {ContestedName.checkConfirmed(current);
+        return metadata(id).thenCompose(current -> {
+            ContestedName.checkConfirmed(current);
             StreamConfig next = change.apply(current.config());
             checkChange(name, current.config(), next);
             Mutation mutation = UpkeepMutations.configure(current.config(), next);

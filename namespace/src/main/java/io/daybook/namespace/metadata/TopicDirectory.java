@@ -1,6 +1,5 @@
 package io.daybook.namespace.metadata;
 
-import io.daybook.stream.metadata.ContestedName;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -19,6 +18,7 @@ import io.daybook.namespace.Topics;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.TopicMetadata;
@@ -243,7 +243,8 @@ public final class TopicDirectory {
         List<List<Op>> transactions = new ArrayList<>(List.of(transaction));
         int transactionBytes = 0;
         for (Versioned<StreamMetadata> partition : partitions) {
-            StreamMetadata current = partition.value();ContestedName.checkConfirmed(current);
+            StreamMetadata current = partition.value();
+            ContestedName.checkConfirmed(current);
             TopicConfig before = TopicConfigFormat.read(current);
             TopicConfig after = change.apply(before);
             StreamMetadata next = TopicConfigFormat.write(current, after);

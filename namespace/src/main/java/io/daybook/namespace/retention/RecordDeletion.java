@@ -1,6 +1,5 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.stream.metadata.ContestedName;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
@@ -19,6 +18,7 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -94,8 +94,12 @@ public final class RecordDeletion {
         StreamMetadataHandle handle = new StreamMetadataHandle(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
         return Async.on(loop, () -> handle.read(deadline()))
-                .thenApply(before -> { ContestedName.checkConfirmed(before); return before; })
-.thenCompose(before -> handle.change(mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
+                .thenApply(before -> {
+                    ContestedName.checkConfirmed(before);
+                    return before;
+                })
+                .thenCompose(before -> handle.change(
+                                mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
                         .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
 

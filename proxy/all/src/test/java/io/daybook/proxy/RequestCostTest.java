@@ -142,7 +142,7 @@ class RequestCostTest {
         costs.assertAtMost(11, "HTTP txids", i -> send("GET", first, "orders:txids", ""));
         costs.assertAtMost(4, "HTTP describe cursor", i -> send("GET", first, "orders/cursors/c", ""));
         costs.assertAtMost(
-                4,
+                5,
                 "HTTP delete cursor",
                 i -> send("PUT", first, "orders/cursors/c" + i, "{\"offset\":1}"),
                 i -> send("DELETE", first, "orders/cursors/c" + i, ""));

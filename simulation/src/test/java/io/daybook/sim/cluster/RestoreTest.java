@@ -1027,39 +1027,50 @@ class RestoreTest {
         assertThat(world.await(readAtProxy(StreamRef.named("s"), 5)).records()).isNotEmpty();
     }
 
-@Test
-void changesNoStreamAndNoCursorUnderAnUnconfirmedName() {
-world.await(namespace.create("s", PLAIN));
-writeSegment(0, 10);
-world.await(world.await(namespace.open("s")).moveCursor("c", 2, false, false));
-Runnable loss = backUp(Source.BACKUP);
-world.await(namespace.rename("s", "old"));
-world.await(namespace.create("s", PLAIN));
-writeSegment(0, 5);
-loss.run();
+    @Test
+    void changesNoStreamAndNoCursorUnderAnUnconfirmedName() {
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 10);
+        world.await(world.await(namespace.open("s")).moveCursor("c", 2, false, false));
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.rename("s", "old"));
+        world.await(namespace.create("s", PLAIN));
+        writeSegment(0, 5);
+        loss.run();
 
-for (Runnable step : List.<Runnable>of(this::startClients, this::reconcile)) {
-step.run();
-world.runFor(Duration.ofSeconds(10));
-LogStream stream = world.await(namespace.open("s"));
-for (CompletableFuture<?> refused : List.of(stream.truncate(StartPosition.offset(4)),
- stream.configure(config -> config.withRetention(Retention.of(DataSize.kibibytes(100)))),
- namespace.topics().configure("s", stream.id(), config -> config),
- stream.openCursor("c", CursorOptions.DEFAULT), stream.deleteCursor("c"), readAtProxy(StreamRef.named("s"), StartPosition.cursor("c")))) {
-assertThatThrownBy(() -> world.await(refused)).isInstanceOf(StreamException.Unavailable.class).hasMessageContaining("another stream");
-}
-}
-assertThat(describe().head()).isZero();
-}
+        for (Runnable step : List.<Runnable>of(this::startClients, this::reconcile)) {
+            step.run();
+            world.runFor(Duration.ofSeconds(10));
+            LogStream stream = world.await(namespace.open("s"));
+            for (CompletableFuture<?> refused : List.of(
+                    stream.truncate(StartPosition.offset(4)),
+                    stream.configure(config -> config.withRetention(Retention.of(DataSize.kibibytes(100)))),
+                    namespace.topics().configure("s", stream.id(), config -> config),
+                    stream.openCursor("c", CursorOptions.DEFAULT),
+                    stream.deleteCursor("c"),
+                    stream.openReader(StartPosition.cursor("c")),
+                    readAtProxy(StreamRef.of("s", stream.id()), StartPosition.last(1)),
+                    readAtProxy(StreamRef.named("s"), StartPosition.cursor("c")))) {
+                assertThatThrownBy(() -> world.await(refused))
+                        .isInstanceOf(StreamException.Unavailable.class)
+                        .hasMessageContaining("another stream");
+            }
+        }
+        assertThatThrownBy(() -> world.await(world.await(namespace.open("s"))
+                        .forceClose(describe().segments().get(0).sequence())))
+                .hasMessageContaining("another stream");
+        assertThat(describe().head()).isZero();
+    }
 
-@Test
-void failsAReadAtACursorAsUnavailableWhileTheMetadataIsLost() {
-LogStream stream = world.await(namespace.create("s", PLAIN));
-cluster.loseMetadata();
-world.runFor(Duration.ofSeconds(30));
+    @Test
+    void failsAReadAtACursorAsUnavailableWhileTheMetadataIsLost() {
+        LogStream stream = world.await(namespace.create("s", PLAIN));
+        cluster.loseMetadata();
+        world.runFor(Duration.ofSeconds(30));
 
-assertThatThrownBy(() -> world.await(stream.openReader(StartPosition.cursor("c")))).isInstanceOf(StreamException.Unavailable.class);
-}
+        assertThatThrownBy(() -> world.await(stream.openReader(StartPosition.cursor("c"))))
+                .isInstanceOf(StreamException.Unavailable.class);
+    }
 
     @Test
     void contestsANameThatARunningWriterHasTakenUntilGarbageCollectionResumes() {
@@ -1131,9 +1142,11 @@ assertThatThrownBy(() -> world.await(stream.openReader(StartPosition.cursor("c")
                 .toList();
     }
 
-    private CompletableFuture<Page> readAtProxy(StreamRef stream, long offset) {return readAtProxy(stream, StartPosition.offset(offset)); }
+    private CompletableFuture<Page> readAtProxy(StreamRef stream, long offset) {
+        return readAtProxy(stream, StartPosition.offset(offset));
+    }
 
-private CompletableFuture<Page> readAtProxy(StreamRef stream, StartPosition from) {
+    private CompletableFuture<Page> readAtProxy(StreamRef stream, StartPosition from) {
         StreamService service = cluster.proxies().get(0).service();
         return service.reads()
                 .read(

@@ -176,8 +176,8 @@ class GroupLogsTest {
         List<Proxy> all = List.of(first, broker("http://b"), broker("http://c"));
 
         sim.runFor(Duration.ofMinutes(5));
-assertThat(first.losses).isZero();
-sim.runFor(Duration.ofMinutes(3));
+        assertThat(first.losses).isZero();
+        sim.runFor(Duration.ofMinutes(3));
 
         List<String> spread = coordinators(first);
         List<String> preferred = firstChoices(RANKED);

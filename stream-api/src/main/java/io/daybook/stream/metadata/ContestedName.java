@@ -1,6 +1,7 @@
 package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,11 @@ public final class ContestedName {
                                 .formatted(stream.name()),
                         null)
                 : null;
+    }
+
+    /** Returns whether a position could skip records if it was meant for another stream of the same name. */
+    public static boolean needsConfirmation(StartPosition start) {
+        return start.kind() != StartPosition.Kind.HEAD && start.kind() != StartPosition.Kind.TOKEN;
     }
 
     /** Throws Unavailable if the stream is marked. */

@@ -196,6 +196,9 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 current -> current.with(next -> markLost(seq, current, next, nowMillis))) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
+                if (ContestedName.isMarked(metadata)) {
+                    return ContestedName.refusal(metadata);
+                }
                 if (RestoreMutations.isHeld(metadata)) {
                     // The segment may have ended after the backup, and its successor would be discarded with its
                     // records.

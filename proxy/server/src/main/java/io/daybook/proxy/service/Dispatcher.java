@@ -1,7 +1,7 @@
 package io.daybook.proxy.service;
 
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.MetaException;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -51,7 +51,9 @@ final class Dispatcher {
      */
     static Throwable normalize(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
-if (failure instanceof MetaException) { return new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(failure.getMessage()), failure); }
+        if (failure instanceof MetaException) {
+            return new StreamException.Unavailable(Outcome.UNKNOWN, String.valueOf(failure.getMessage()), failure);
+        }
         return failure instanceof RejectedExecutionException
                 ? new StreamException.Unavailable(
                         Outcome.UNKNOWN, "this proxy is shutting down; retry at another proxy", failure)

@@ -12,6 +12,7 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.ContestedName;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -163,7 +164,7 @@ public final class ReadOperations {
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return gate.run(() -> view(stream).thenCompose(view -> {
             // A client may have just looked the id up, so only a token ties an offset to its stream.
-            if (from.kind() == StartPosition.Kind.OFFSET
+            if (ContestedName.needsConfirmation(from)
                     || (stream.id().isEmpty() && from.kind() != StartPosition.Kind.TOKEN)) {
                 view.checkNameConfirmed();
             }

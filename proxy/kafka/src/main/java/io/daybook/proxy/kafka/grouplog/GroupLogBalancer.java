@@ -29,8 +29,8 @@ final class GroupLogBalancer {
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-/** A move restarts the timeouts of a rebalance, so those that an outage has caused must have ended. Clients allow five minutes by default. */
-private static final Duration SETTLING_TIME = Duration.ofMinutes(6);
+    /** A move restarts the timeouts of a rebalance, so those that an outage has caused must have ended. Clients allow five minutes by default. */
+    private static final Duration SETTLING_TIME = Duration.ofMinutes(6);
 
     private static final int DOUBLINGS_MAX = 4;
 
