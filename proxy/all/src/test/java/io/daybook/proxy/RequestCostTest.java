@@ -6,7 +6,9 @@ import io.daybook.namespace.Daybook;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.RequestCosts;
 import io.daybook.namespace.RequestCosts.Request;
+import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
@@ -33,6 +35,8 @@ class RequestCostTest {
 
     private final HttpClient http = HttpClient.newHttpClient();
     private final RunningProxies proxies = new RunningProxies();
+    // The first proxy runs the janitor, whose work grows with every sample. It serves no request, and is not counted.
+    private final String janitor = proxies.start(ProxyConfig.DEFAULT);
     private final String first = proxies.start(ProxyConfig.DEFAULT);
     private final List<String> urls = new ArrayList<>(List.of(first));
     private final RequestCosts costs = new RequestCosts(() -> urls.stream()
@@ -47,6 +51,7 @@ class RequestCostTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
     void costsTheSameAtAnySize(int size) throws Exception {
+        ProxyCalls.forCommand(ProxyLinks.PLAIN).drain(janitor, false).join();
         try (Daybook daybook = Daybook.connect(first.replace("http://", "daybook://"))) {
             populate(daybook.async(), size);
             // A list costs 2 for each bucket of names that exists, of at most 256. Later samples add buckets.
