@@ -158,7 +158,7 @@ final class ClusterRun {
         if (variant == 0) {
             faults.end();
             importers.values().forEach(Importer::stop);
-            new LossyRestore(cluster, catalog, streams).run(restore, anyBookies(), drained);
+            new LossyRestore(cluster, catalog, streams).run(restore, operator, anyBookies(), drained);
             return false;
         }
         restore.loseAndLoad(Duration.ofNanos(random.magnitude(100_000_000, 60_000_000_000L)));

@@ -34,7 +34,7 @@ final class LossyRestore {
     }
 
     /** Runs the loss and the restore. All other faults must have ended. */
-    void run(BackupRestore restore, List<ClusterBookie> victims, List<BookieId> drained) {
+    void run(BackupRestore restore, Operator operator, List<ClusterBookie> victims, List<BookieId> drained) {
         world.runFor(FLUSH_TIME);
         SortedMap<String, StreamInfo> before = new TreeMap<>();
         catalog.streams().keySet().forEach(name -> before.put(name, streams.describe(name)));
@@ -45,6 +45,7 @@ final class LossyRestore {
 
         restore.checkFails(drained);
         restore.acceptLoss(drained);
+        operator.renameContested();
 
         StreamChecks restarted = new StreamChecks(cluster, catalog, "second checker");
         before.forEach((name, info) -> {

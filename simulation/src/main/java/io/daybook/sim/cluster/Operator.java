@@ -20,6 +20,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.proto.StreamRecord;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -229,6 +230,18 @@ final class Operator {
                         "%s has acknowledged records, but was not restored".formatted(stream));
             }
             catalog.endChange(name, restored.containsKey(name) ? stream : null);
+        });
+    }
+
+    /** Renames the streams of the catalog whose names a restore has reported as contested, which admits their readers. */
+    void renameContested() {
+        catalog.streams().forEach((name, stream) -> {
+            StreamRecord stored = cluster.stored(stream);
+            if (stored != null && stored.hasContestedName()) {
+                untilAcknowledged(
+                        "rename " + stored.getName(),
+                        () -> ignoreMissing(handle(stored.getName(), stream).rename("moving-" + name)));
+            }
         });
     }
 
