@@ -11,6 +11,8 @@ import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,17 @@ final class StreamCursors extends CommandGroup {
         if (!completesWithin(acquired, NOTICE_DELAY)) {
             System.err.printf("waiting for cursor %s to be released, or for its lease to expire%n", name);
             if (!completesWithin(acquired, options.lease()) && acquired.cancel(false)) {
+                // A proxy client also waits while the stream is unavailable.
+                if (stream.findCursor(name)
+                        .join()
+                        .filter(found -> !found.holder().isEmpty())
+                        .isEmpty()) {
+                    throw new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            "cursor %s of stream %s has no holder, but could not be acquired in time; retry, and finish any restore of the metadata first"
+                                    .formatted(name, stream.name()),
+                            null);
+                }
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
                         "cursor %s of stream %s is held by a running consumer; stop it, or add --take-over"

@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether three writable bookies respond, which a new ledger usually needs. Fewer suffice if no others are registered.
+ * Finds out whether three writable bookies respond, which a new ledger usually needs. Fewer suffice if no others are registered, and
+ * read-only ones count if none is writable.
  *
  * <p>Thread safety: confined to the loop.
  */

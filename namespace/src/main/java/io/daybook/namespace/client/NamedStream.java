@@ -458,14 +458,15 @@ record NamedStream(
         if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
             return components.readers().resolve(id, position);
         }
-        return readCursor(StreamName.ofCursor(cursor), streamLoop()).thenApply(found -> {
-            if (found == null) {
-                throw StreamException.NotFound.ofCursor(
-                        "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
-                                .formatted(cursor));
-            }
-            return found.value().getOffset();
-        });
+        return readCursor(StreamName.ofCursor(cursor), streamLoop())
+                .thenCompose(found -> found != null
+                        ? CompletableFuture.completedFuture(found.value().getOffset())
+                        // The cursor is also missing if its stream is gone.
+                        : Async.on(loop(), this::checkNameConfirmed).<Long>thenApply(exists -> {
+                            throw StreamException.NotFound.ofCursor(
+                                    "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
+                                            .formatted(cursor));
+                        }));
     }
 
     private Promise<CursorNodes.@Nullable Stored> readCursor(StreamName cursor, Loop caller) {

@@ -1063,6 +1063,15 @@ class RestoreTest {
     }
 
     @Test
+    void reportsAMissingStreamInsteadOfAMissingCursor() {
+        LogStream stream = world.await(namespace.create("s", PLAIN));
+        world.await(stream.delete());
+
+        assertThatThrownBy(() -> world.await(stream.openReader(StartPosition.cursor("c"))))
+                .isInstanceOf(StreamException.Deleted.class);
+    }
+
+    @Test
     void failsAReadAtACursorAsUnavailableWhileTheMetadataIsLost() {
         LogStream stream = world.await(namespace.create("s", PLAIN));
         cluster.loseMetadata();
