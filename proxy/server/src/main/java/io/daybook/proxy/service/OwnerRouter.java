@@ -217,6 +217,10 @@ final class OwnerRouter {
             AppendAttempt attempt = ((StreamException) Futures.cause(failure)).attempt();
             return attempt == null ? moved : moved.of(attempt);
         }
+        if (Futures.cause(failure) instanceof StreamException.OwnershipLost lost && lost.owner() == null) {
+            return new StreamException.Unavailable(
+                    lost.outcome(), "another process has acquired and released the stream meanwhile; retry", lost);
+        }
         String owner = Redirects.redirectTarget(failure);
         return !owner.isEmpty() && Futures.cause(failure) instanceof StreamException.OwnershipLost
                 ? Refusals.ownedBy(owner)
