@@ -277,6 +277,9 @@ public final class ClientLoop {
     public void onSession(MetaStore.Session state) {
         metadataSuspended = state == MetaStore.Session.SUSPENDED;
         batcher.sendCreationTokens(metadataSuspended);
+        if (metadataSuspended) {
+            new ArrayList<>(handles).forEach(Handle::onMetadataSuspended);
+        }
     }
 
     /** Returns whether the metadata store is known to be unreachable. */
@@ -330,6 +333,9 @@ public final class ClientLoop {
 
         /** Called when the set of registered bookies has changed. */
         public default void onMembership() {}
+
+        /** Called when the metadata store is found to be unreachable. */
+        public default void onMetadataSuspended() {}
 
         /** Called when the client is closing. The handle must end and unregister. */
         void onClientClosed();

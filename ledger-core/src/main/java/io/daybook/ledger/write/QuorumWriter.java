@@ -620,6 +620,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         event(protocol::onBookiesReturned);
     }
 
+    @Override
+    public void onMetadataSuspended() {
+        event(protocol::onMembersRetry);
+    }
+
     void onMemberGone(BookieId gone) {
         protocol.onMemberGone(gone);
     }

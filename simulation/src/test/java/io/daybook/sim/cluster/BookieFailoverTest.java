@@ -209,6 +209,30 @@ class BookieFailoverTest {
     }
 
     @Test
+    void reconnectsToMembersThatFailedJustBeforeAnOutageWasNoticed() {
+        keep(3);
+        LedgerWriter writer = create();
+        ClusterBookie restarted = member(writer, 2);
+        stop(restarted);
+        append(writer, 2);
+        restart(restarted);
+        node.metaStore().stall(HANG);
+        // The restarted bookie lacks entries, so the writer begins a new fragment.
+        for (int i = 0; i < 200 && !world.await(writer.decisions()).contains("change from entry"); i++) {
+            append(writer, 1);
+        }
+        assertThat(world.await(writer.decisions())).contains("change from entry");
+        CompletableFuture<Long> interrupted = breakConnections(writer, 0, 1);
+        world.network().healAll();
+
+        world.metadata().outage(true);
+
+        assertThat(world.runUntil(interrupted::isDone, world.metadata().sessionTimeout()))
+                .isTrue();
+        assertThat(interrupted).isCompleted();
+    }
+
+    @Test
     void failsALedgerWhoseMembersStayDownDuringAMetadataOutage() {
         keep(3);
         LedgerWriter writer = create();
@@ -340,6 +364,17 @@ class BookieFailoverTest {
 
     /** Appends four entries. The connections to {@code slots} break while the first one is in flight. */
     private void appendAcrossBreak(LedgerWriter writer, int breakSeconds, int... slots) {
+        CompletableFuture<Long> interrupted = breakConnections(writer, slots);
+        world.runFor(Duration.ofSeconds(breakSeconds));
+        world.network().healAll();
+        // A connection attempt that began during the break may have to time out first.
+        world.runFor(Duration.ofMillis(breakSeconds == 0 ? 300 : 3500));
+        promptly(interrupted);
+        append(writer, 3);
+    }
+
+    /** Starts an append, and breaks the connections to {@code slots} while it is in flight. They stay cut. */
+    private CompletableFuture<Long> breakConnections(LedgerWriter writer, int... slots) {
         for (int slot : slots) {
             world.network().cutBoth(node.name(), member(writer, slot).node().name());
         }
@@ -348,12 +383,7 @@ class BookieFailoverTest {
         for (int slot : slots) {
             world.network().reset(node.name(), member(writer, slot).node().name());
         }
-        world.runFor(Duration.ofSeconds(breakSeconds));
-        world.network().healAll();
-        // A connection attempt that began during the break may have to time out first.
-        world.runFor(Duration.ofMillis(breakSeconds == 0 ? 300 : 3500));
-        promptly(interrupted);
-        append(writer, 3);
+        return interrupted;
     }
 
     /** Pauses a member until an add has timed out. It is healthy afterwards. */
