@@ -93,6 +93,17 @@ public record StartPosition(
     }
 
     /**
+     * Returns the head of a known stream. Like a token, it cannot be meant for another stream of the same name. A proxy receives it as
+     * {@link #head}.
+     *
+     * @hidden
+     */
+    @Internal
+    public static StartPosition headOf(StreamId stream) {
+        return new StartPosition(Kind.HEAD, 0, new PositionToken(stream, 0, 0, 0));
+    }
+
+    /**
      * Returns the position of the first record that was appended at or after a time, or the tail if there is none.
      *
      * @param time the earliest timestamp

@@ -121,7 +121,8 @@ final class StreamCheck extends ConnectedCommand {
     /** Reads the records up to the first damaged or lost one, and returns their number. */
     private long read(LogStream stream, StreamInfo info, List<String> problems) {
         long next = info.head();
-        try (StreamReader reader = stream.openReader(StartPosition.head()).join()) {
+        try (StreamReader reader =
+                stream.openReader(StartPosition.headOf(stream.id())).join()) {
             while (next < info.tail()) {
                 Records batch;
                 try {

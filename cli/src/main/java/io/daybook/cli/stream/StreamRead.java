@@ -102,7 +102,9 @@ final class StreamRead extends StreamPrinter {
 
     /** Prints the records before {@code limit}. Returns false if a read timed out and {@code keepWaiting} is false. */
     private boolean printUpTo(LogStream stream, StartPosition start, long limit, boolean keepWaiting) {
-        try (StreamReader reader = stream.openReader(start).join()) {
+        // An operator must be able to save the records of a stream that a restore still holds.
+        StartPosition from = start.kind() == StartPosition.Kind.HEAD ? StartPosition.headOf(stream.id()) : start;
+        try (StreamReader reader = stream.openReader(from).join()) {
             long end = count == null || count > limit - reader.offset() ? limit : reader.offset() + count;
             while (reader.offset() < end) {
                 if (printNext(reader, readBefore(reader, end)).isEmpty() && !keepWaiting) {

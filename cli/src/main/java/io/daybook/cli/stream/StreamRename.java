@@ -9,7 +9,8 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook stream rename}: renames a stream. */
 @Command(
         name = "rename",
-        description = "Renames a stream. Open readers and writers are not affected.",
+        description =
+                "Renames a stream. Open readers and writers are not affected. After a restore, renaming a stream or topic to its own name lets it keep a contested name.",
         footer = {"", "Example: daybook stream rename numbers figures"})
 final class StreamRename extends StreamCommand.SingleStreamCommand {
     @Parameters(index = "1", paramLabel = "NEW", description = "the new name")

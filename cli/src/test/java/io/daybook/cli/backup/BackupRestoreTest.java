@@ -186,7 +186,12 @@ class BackupRestoreTest {
             assertThatThrownBy(() -> daybook.openWriter("moved"))
                     .isInstanceOf(StreamException.Unavailable.class)
                     .hasMessageContaining("cluster restore");
+            assertThatThrownBy(() -> daybook.openReader("idle")).isInstanceOf(StreamException.Unavailable.class);
         }
+        assertThat(CommandOutcome.daybook("stream", "read", "idle", "--metadata", uri)
+                        .lines())
+                .as("the records of a held stream")
+                .isNotEmpty();
 
         // A recovery with the ensemble in the backup cuts off the records on the other bookies.
         startBookies(3, 4);

@@ -2,6 +2,7 @@ package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.audit.Deletions;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
@@ -159,7 +160,7 @@ public final class StreamDirectory {
     }
 
     /**
-     * Renames a stream. Also succeeds if the stream already has the new name. Fails with NotFound if it has neither
+     * Renames a stream. Also succeeds if the stream already has the new name; a rename to its own name confirms a contested name. Fails with NotFound if it has neither
      * name, with AlreadyExists if another stream has the new name, and with Invalid if the stream belongs to a
      * topic with several partitions.
      */
@@ -174,7 +175,7 @@ public final class StreamDirectory {
                             if (found != null
                                     && found.value().name().equals(next.value())
                                     && (isLive(found) || guard.inDoubt())) {
-                                return loop.completed(null);
+                                return name.equals(next) ? confirmName(guard, found.value()) : loop.completed(null);
                             }
                             if (found == null
                                     || !isLive(found)
@@ -187,6 +188,24 @@ public final class StreamDirectory {
                                     .thenCompose(possible -> release.prepare(found))
                                     .thenCompose(prepared -> moveName(guard, name, next, found));
                         }));
+    }
+
+    /** Lets a stream, and the further partitions of its topic, keep a {@linkplain ContestedName contested name}. */
+    private Promise<Void> confirmName(NameGuard guard, StreamMetadata stream) {
+        if (!ContestedName.isMarked(stream)) {
+            return loop.completed(null);
+        }
+        guard.checkVersion();
+        // Partition 0 comes last, so that a retry finds it marked until all are done.
+        List<StreamId> partitions = new ArrayList<>(TopicMetadata.furtherPartitions(stream));
+        partitions.add(stream.id());
+        return Async.forEach(
+                loop,
+                partitions,
+                1,
+                partition -> readLive(partition)
+                        .thenCompose(found -> store.multi(
+                                streams.writeOps(ContestedName.unmarked(found.value()), found.version()), loop)));
     }
 
     /** A rename that is bound to fail must not disturb the stream's writer. */

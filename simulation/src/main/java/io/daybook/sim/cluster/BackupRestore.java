@@ -136,7 +136,14 @@ final class BackupRestore {
         if (zooKeeperFiles != null && runs++ > 0) {
             tool.holdInPlace(acceptDataLoss);
         }
-        return tool.reconcile(new RestoreOptions(incarnations, List.of(), drained, WAIT, true, false, acceptDataLoss));
+        Findings findings =
+                tool.reconcile(new RestoreOptions(incarnations, List.of(), drained, WAIT, true, false, acceptDataLoss));
+        for (LedgerOutcome row : findings.outcomes()) {
+            if (row.outcome().equals(LedgerOutcome.CONTESTED) && !catalog.wasReused(row.stream())) {
+                throw Invariant.PROGRESS.violation("only one stream has had the contested name " + row.stream());
+            }
+        }
+        return findings;
     }
 
     /** Checks that the command fails, and releases no stream that has had records. */

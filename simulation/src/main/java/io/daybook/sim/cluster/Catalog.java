@@ -14,6 +14,7 @@ final class Catalog {
 
     private final SortedMap<String, TrackedStream> streams = new TreeMap<>();
     private final SortedMap<String, Long> versions = new TreeMap<>();
+    private final SortedMap<String, Set<Long>> holders = new TreeMap<>();
     private final Set<String> changing = new TreeSet<>();
 
     @Nullable
@@ -38,6 +39,15 @@ final class Catalog {
     void endChange(String name, @Nullable TrackedStream stream) {
         changing.remove(name);
         streams.compute(name, (key, previous) -> stream);
+        if (stream != null) {
+            holders.computeIfAbsent(name, key -> new TreeSet<>())
+                    .add(stream.handle().id().value());
+        }
+    }
+
+    /** Returns whether more than one stream has had {@code name}. */
+    boolean wasReused(String name) {
+        return holders.getOrDefault(name, Set.of()).size() > 1;
     }
 
     /** Returns a condition that holds as long as no command has been in flight for {@code name} since this call. */

@@ -1004,24 +1004,26 @@ class RestoreTest {
     }
 
     @Test
-    void readsAHeldStreamFromATokenButNotFromAnOffset() {
+    void readsAHeldStreamOnlyFromAPositionThatNamesTheStream() {
         StreamId id = world.await(namespace.create("s", PLAIN)).id();
         writeSegment(0, 10);
         backUp(Source.BACKUP).run();
         startClients();
         world.runFor(Duration.ofSeconds(10));
 
-        StreamReader fromHead = world.await(namespace.openReader("s"));
+        StreamReader fromHead = world.await(namespace.openReader("s", StartPosition.headOf(id)));
         world.await(fromHead.next(1, 1, UNTIL_DELETED));
         assertThat(world.await(namespace.openReader("s", StartPosition.token(fromHead.position())))
                         .offset())
                 .isOne();
-        assertThatThrownBy(() -> world.await(namespace.openReader("s", StartPosition.offset(5))))
-                .isInstanceOf(StreamException.Unavailable.class);
-        assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.of("s", id), 5)))
-                .isInstanceOf(StreamException.Unavailable.class);
-        assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), 5)))
-                .isInstanceOf(StreamException.Unavailable.class);
+        for (StartPosition start : List.of(StartPosition.head(), StartPosition.offset(5))) {
+            assertThatThrownBy(() -> world.await(namespace.openReader("s", start)))
+                    .isInstanceOf(StreamException.Unavailable.class);
+            assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.of("s", id), start)))
+                    .isInstanceOf(StreamException.Unavailable.class);
+            assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), start)))
+                    .isInstanceOf(StreamException.Unavailable.class);
+        }
 
         assertThat(contested(reconcile())).isEmpty();
         assertThat(world.await(readAtProxy(StreamRef.named("s"), 5)).records()).isNotEmpty();
@@ -1142,6 +1144,28 @@ class RestoreTest {
                 .isInstanceOf(StreamException.Unavailable.class);
         world.await(namespace.topics().delete("s", id));
         assertThat(world.await(namespace.list("s"))).isEmpty();
+    }
+
+    @Test
+    void letsATopicKeepItsContestedNameBeforeRetentionResumes() {
+        TopicConfig config = new TopicConfig(PLAIN, TopicConfig.Cleanup.DELETE);
+        StreamId id = world.await(namespace.topics().create("s", 3, config)).id();
+        writeSegment(0, 10);
+        Runnable loss = backUp(Source.BACKUP);
+        world.await(namespace.topics().delete("s", id));
+        world.await(namespace.topics().create("s", 2, config));
+        append(world.await(namespace.openWriter("s/1")), 0, 1);
+        loss.run();
+        reconcile();
+        assertThatThrownBy(() -> world.await(namespace.openWriter("s/2")))
+                .hasMessageContaining("'daybook stream rename s s'");
+
+        world.await(namespace.rename("s", "s"));
+
+        world.await(namespace.topics().configure("s", id, same -> same));
+        append(world.await(namespace.openWriter("s/2")), 0, 1);
+        checkRecords(0, 10);
+        assertThat(contested(reconcile())).as("a repeated restore").isEmpty();
     }
 
     private static List<String> contested(Findings findings) {

@@ -38,15 +38,22 @@ public final class ContestedName {
         return isMarked(stream)
                 ? new StreamException.Unavailable(
                         Outcome.NOT_APPLIED,
-                        "stream %s was restored from a backup, but its name had passed to another stream since; rename or delete it; to keep the name, rename it and rename it back"
-                                .formatted(stream.name()),
+                        "stream %1$s was restored from a backup, but its name had passed to another stream since; rename or delete it, or keep the name with 'daybook stream rename %2$s %2$s'"
+                                .formatted(
+                                        stream.name(),
+                                        TopicMetadata.hasSiblings(stream)
+                                                ? TopicMetadata.topicName(stream)
+                                                : stream.name()),
                         null)
                 : null;
     }
 
-    /** Returns whether a position could skip records if it was meant for another stream of the same name. */
+    /**
+     * Returns whether a position may be meant for another stream of the same name. That includes the head, because its reader could save an
+     * offset, and later skip the records before it in the other stream.
+     */
     public static boolean needsConfirmation(StartPosition start) {
-        return start.kind() != StartPosition.Kind.HEAD && start.kind() != StartPosition.Kind.TOKEN;
+        return start.token() == null;
     }
 
     /** Throws Unavailable if the stream is marked. */

@@ -223,7 +223,7 @@ public final class StreamReaders {
                     TailingReader reader = new TailingReader(
                             stream,
                             position.offset(),
-                            start.token(),
+                            start.kind() == StartPosition.Kind.TOKEN ? start.token() : null,
                             config,
                             options,
                             source.handle(),
