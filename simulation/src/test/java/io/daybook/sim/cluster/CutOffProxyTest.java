@@ -3,25 +3,30 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyRanking;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.CursorOperations;
 import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -101,6 +106,46 @@ class CutOffProxyTest {
         afterFailover(follow().thenCompose(CutOffProxyTest::awaitRecord));
         world.await(owner.streams().transfers().fetch("s"));
         afterFailover(append(owner, "s"));
+    }
+
+    @Test
+    void sendsCommitsAwayTogetherWithTheReaders() {
+        world.await(other.streams().transfers().fetch("s"));
+        CursorOperations cursors = owner.service().cursors();
+        StreamRef stream = StreamRef.named("s");
+        StreamCursor held = world.await(cursors.hold(CALLER, stream, "held", CursorOptions.DEFAULT));
+        cut(owner, 0);
+        world.await(append(other, "s"));
+
+        for (CompletableFuture<?> commit :
+                List.of(cursors.move(stream, held, 2, false), cursors.commit(CALLER, stream, "c", 2, false, false))) {
+            assertThatThrownBy(() -> afterFailover(commit)).hasMessageContaining("use another proxy");
+        }
+    }
+
+    /** The owner has acknowledged a record and failed, and no bookie knows that the record is confirmed. */
+    @ParameterizedTest
+    @ValueSource(strings = {"read", "commit", "held"})
+    void acceptsAPositionThatOnlyTheFailedOwnerHasSeen(String request) {
+        StreamService service = other.service();
+        StreamRef stream = StreamRef.named("s");
+        StreamCursor held = world.await(service.cursors().hold(CALLER, stream, "held", CursorOptions.DEFAULT));
+        Supplier<CompletableFuture<?>> send = () -> switch (request) {
+            case "read" -> service.reads().resolve(CALLER, stream, StartPosition.offset(2));
+            case "commit" -> service.cursors().commit(CALLER, stream, "c", 2, false, false);
+            default -> service.cursors().move(stream, held, 2, false);
+        };
+        afterFailover(append(owner, "s").thenRun(() -> cut(owner, 0)));
+        owner.node().pause(Duration.ofMinutes(1));
+        assertThat(world.await(client.describe("s")).tail()).isOne();
+
+        afterFailover(send.get().exceptionallyCompose(failure -> {
+            assertThat(Futures.cause(failure)).isInstanceOf(StreamException.Unavailable.class);
+            return send.get().thenApply(result -> null);
+        }));
+
+        assertThatThrownBy(() -> world.await(service.reads().resolve(CALLER, stream, StartPosition.offset(3))))
+                .isInstanceOf(StreamException.OffsetBeyondTail.class);
     }
 
     @ParameterizedTest

@@ -118,7 +118,8 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         long offset = Messages.unsigned("offset", request.getOffset());
         boolean rewind = request.getBack();
         resumeUnused = false;
-        return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
+        StreamRef stream = Requests.stream(held.getStream(), held.getId());
+        return whenAcquired(acquired -> call.service().cursors().move(stream, acquired, offset, rewind))
                 .whenComplete((stored, failure) -> {
                     Throwable cause = failure == null ? null : Futures.cause(failure);
                     if (cause instanceof StreamException.OffsetBeyondTail

@@ -104,7 +104,7 @@ final class TailShard {
         loop.run(() -> {
             cutOff = next;
             if (next) {
-                List.copyOf(followers).forEach(follower -> follower.close(Refusals.cutOff()));
+                List.copyOf(followers).forEach(follower -> follower.close(Refusals.cutOff(Outcome.NOT_APPLIED)));
             }
         });
     }
@@ -118,7 +118,7 @@ final class TailShard {
         if (closed) {
             follower.close(stopping());
         } else if (cutOff) {
-            follower.close(Refusals.cutOff());
+            follower.close(Refusals.cutOff(Outcome.NOT_APPLIED));
         } else {
             followers.add(follower);
         }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -28,8 +29,12 @@ public final class CursorOperations {
     private final Loop loop;
     private final Dispatcher dispatcher;
     private final SerialQueues commits;
+    private final StartPositionCheck positionCheck;
+    private final ReadGate gate;
 
-    CursorOperations(ProxyComponents serving, Dispatcher dispatcher) {
+    CursorOperations(ProxyComponents serving, Dispatcher dispatcher, StartPositionCheck positionCheck, ReadGate gate) {
+        this.positionCheck = positionCheck;
+        this.gate = gate;
         this.requests = serving.streams();
         this.cache = serving.namespace().cache();
         this.loop = serving.loop();
@@ -109,15 +114,32 @@ public final class CursorOperations {
             if (offset < 0) {
                 throw new StreamException.Invalid("the offset of a cursor must be 0 or more, not %d".formatted(offset));
             }
-            return open(stream)
+            return gate.commit(() -> open(stream)
                     .thenCompose(found -> commits.run(
                                     found.id() + "/" + cursor,
                                     cleanup,
                                     () -> requireReached(found, offset, cleanup)
                                             .thenCompose(reached -> cancelIfAbandoned(
                                                     found.moveCursor(cursor, offset, reset, takeOver), cleanup)))
-                            .thenCompose(moved -> found.tail().thenApply(tail -> status(moved, tail))));
+                            .thenCompose(moved -> found.tail().thenApply(tail -> status(moved, tail)))));
         });
+    }
+
+    /**
+     * Moves a cursor that {@link #hold} or {@link #resume} has returned. Fails with Unavailable if this proxy cannot yet read up to a valid
+     * offset, or is cut off from the bookies.
+     *
+     * @param reset whether the cursor may move back
+     */
+    public CompletableFuture<Void> move(StreamRef stream, StreamCursor held, long offset, boolean reset) {
+        return gate.commit(() -> (reset ? held.reset(offset) : held.commit(offset))
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.OffsetBeyondTail
+                        ? open(stream)
+                                .thenCompose(found -> positionCheck
+                                        .isBeyondTail(found, offset)
+                                        .thenCompose(beyond -> CompletableFuture.<Void>failedFuture(
+                                                beyond ? failure : StartPositionCheck.outdated(found, offset))))
+                        : CompletableFuture.failedFuture(failure)));
     }
 
     /**
@@ -161,8 +183,11 @@ public final class CursorOperations {
                         cleanup.add(reader);
                         return TailWait.await(reader, offset, COMMIT_TAIL_WAIT, loop);
                     })
-                    .thenAccept(reached -> {
-                        if (!reached) {
+                    .thenCompose(reached -> reached
+                            ? CompletableFuture.completedFuture(false)
+                            : positionCheck.isBeyondTail(stream, offset))
+                    .thenAccept(beyond -> {
+                        if (beyond) {
                             throw new StreamException.OffsetBeyondTail(
                                     tail,
                                     "cannot commit offset %d of stream %s: the tail is at %d"

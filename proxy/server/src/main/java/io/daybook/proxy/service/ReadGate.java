@@ -4,18 +4,20 @@ import io.daybook.base.exec.Promise;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.Refusals;
 import io.daybook.proxy.owned.StreamTransfers;
+import io.daybook.stream.StreamException.Outcome;
 import java.util.Collections;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Set;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Fails all reads with Unavailable while this proxy is cut off from the bookies, so that clients use another. Thread-safe. */
+/** Fails all reads and commits with Unavailable while this proxy is cut off from the bookies, so that clients use another. Thread-safe. */
 final class ReadGate {
     private final ProxyComponents serving;
     private final StreamTransfers transfers;
-    private final Set<CompletableFuture<?>> inFlight = Collections.synchronizedSet(new LinkedHashSet<>());
+
+    /** The requests in flight, each with its outcome if it is failed. */
+    private final Map<CompletableFuture<?>, Outcome> inFlight = Collections.synchronizedMap(new LinkedHashMap<>());
 
     ReadGate(ProxyComponents serving) {
         this.serving = serving;
@@ -25,15 +27,24 @@ final class ReadGate {
 
     /** Starts a read, which must release its resources through a {@link Cleanup}, because its result may be dropped. */
     <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> read) {
+        return run(read, Outcome.NOT_APPLIED);
+    }
+
+    /** Starts a commit, which needs the bookies to compare its offset with the tail. */
+    <T> CompletableFuture<T> commit(Supplier<CompletableFuture<T>> commit) {
+        return run(commit, Outcome.UNKNOWN);
+    }
+
+    private <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> request, Outcome ifInterrupted) {
         if (transfers.isCutOff()) {
-            return CompletableFuture.failedFuture(Refusals.cutOff());
+            return CompletableFuture.failedFuture(Refusals.cutOff(Outcome.NOT_APPLIED));
         }
-        CompletableFuture<T> result = read.get().copy();
-        inFlight.add(result);
+        CompletableFuture<T> result = request.get().copy();
+        inFlight.put(result, ifInterrupted);
         result.whenComplete((value, failure) -> inFlight.remove(result));
         if (transfers.isCutOff()) {
-            // onDrainChange() may have missed this read.
-            result.completeExceptionally(Refusals.cutOff());
+            // onDrainChange() may have missed this request.
+            result.completeExceptionally(Refusals.cutOff(ifInterrupted));
         }
         return result;
     }
@@ -41,7 +52,9 @@ final class ReadGate {
     private Promise<Void> onDrainChange() {
         serving.tails().setCutOff(transfers.isCutOff());
         if (transfers.isCutOff()) {
-            List.copyOf(inFlight).forEach(read -> read.completeExceptionally(Refusals.cutOff()));
+            Map<CompletableFuture<?>, Outcome> interrupted = new LinkedHashMap<>();
+            inFlight.forEach(interrupted::put);
+            interrupted.forEach((request, outcome) -> request.completeExceptionally(Refusals.cutOff(outcome)));
         }
         return serving.loop().completed(null);
     }

@@ -30,12 +30,12 @@ public final class ReadOperations {
     private final StartPositionCheck positionCheck;
     private final ReadGate gate;
 
-    ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
+    ReadOperations(ProxyComponents serving, Dispatcher dispatcher, StartPositionCheck positionCheck, ReadGate gate) {
         this.metadata = serving.namespace().cache();
         this.serving = serving;
         this.dispatcher = dispatcher;
-        this.gate = new ReadGate(serving);
-        this.positionCheck = new StartPositionCheck(serving.namespace());
+        this.gate = gate;
+        this.positionCheck = positionCheck;
         this.turns =
                 new ReplayTurns(serving.loops().all().size(), serving.loop().clock());
     }
@@ -100,7 +100,7 @@ public final class ReadOperations {
     }
 
     /**
-     * Checks with the metadata store whether an offset is beyond the tail of a {@link #stream}, whose cached tail can be
+     * Checks with the metadata store and the owner whether an offset is beyond the tail of a {@link #stream}, whose cached tail can be
      * outdated. Fails with Deleted or Unavailable.
      */
     public CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
@@ -164,8 +164,7 @@ public final class ReadOperations {
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return gate.run(() -> view(stream).thenCompose(view -> {
             // A client may have just looked the id up, so only a token ties an offset to its stream.
-            if (ContestedName.needsConfirmation(from)
-                    || (stream.id().isEmpty() && from.kind() != StartPosition.Kind.TOKEN)) {
+            if (ContestedName.needsConfirmation(from)) {
                 view.checkNameConfirmed();
             }
             return positionCheck.run(view, from, read);

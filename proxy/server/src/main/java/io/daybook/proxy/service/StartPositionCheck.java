@@ -4,32 +4,63 @@ import io.daybook.base.exec.Futures;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.TailWait;
+import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Asks the metadata store before a start position is rejected as beyond the tail. A consumer gives up a rejected position,
- * so the cached tail must not decide: it can come from bookies that the writer has replaced.
+ * Asks the metadata store and the stream's owner before a position is rejected as beyond the tail. A consumer gives up a rejected position,
+ * so the cached tail must not decide: it can come from bookies that the writer has replaced. The bookies' tail is also only a lower
+ * bound, because an owner can fail before they learn of its last acknowledgement.
  *
  * <p>Thread safety: thread-safe.
  */
 final class StartPositionCheck {
-    private final Namespace namespace;
+    private static final Caller CALLER = Caller.unrestricted("position check");
 
-    StartPositionCheck(Namespace namespace) {
+    private final Namespace namespace;
+    private final WriteOperations writes;
+
+    StartPositionCheck(Namespace namespace, WriteOperations writes) {
         this.namespace = namespace;
+        this.writes = writes;
     }
 
-    /** Compares an offset with the uncached tail. Fails with Deleted or Unavailable. */
+    /** Compares an offset with the uncached tail, and then with that of the owning proxy. Fails with Deleted or Unavailable. */
     CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
         return namespace.stream(stream.name(), stream.id(), OptionalLong.empty())
-                .tail()
+                .describe()
+                .thenCompose(info -> offset > info.tail() && isOwnedByProxy(info)
+                        ? ownerTail(info)
+                        : CompletableFuture.completedFuture(info.tail()))
                 .thenApply(tail -> offset > tail);
+    }
+
+    private static boolean isOwnedByProxy(StreamInfo stream) {
+        StreamOwner owner = stream.owner();
+        return owner != null && Redirects.isProxy(owner.address());
+    }
+
+    /** If the owner has failed, this request recovers the stream. */
+    private CompletableFuture<Long> ownerTail(StreamInfo stream) {
+        return writes.tail(CALLER, StreamRef.of(stream.name(), stream.id()))
+                .thenApply(TailInfo::tail)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Futures.cause(failure) instanceof StreamException refusal
+                                        && !(refusal instanceof StreamException.Deleted)
+                                ? new StreamException.Unavailable(
+                                        Outcome.NOT_APPLIED,
+                                        "cannot check the position with the owner of stream %s; retry the request: %s"
+                                                .formatted(stream.name(), refusal.getMessage()),
+                                        refusal)
+                                : failure));
     }
 
     /**
@@ -50,7 +81,7 @@ final class StartPositionCheck {
         return view.latest()
                 .thenCompose(read)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        rejects(failure, from) ? outdated(view.stream(), from) : failure));
+                        rejects(failure, from) ? outdated(view.stream(), from.value()) : failure));
     }
 
     private static boolean rejects(Throwable failure, StartPosition from) {
@@ -59,11 +90,12 @@ final class StartPositionCheck {
                 && from.value() > ((StreamException.OffsetBeyondTail) Futures.cause(failure)).actual();
     }
 
-    private static StreamException outdated(LogStream stream, StartPosition from) {
+    /** Returns the retriable failure for a valid offset that this proxy does not see yet. */
+    static StreamException outdated(LogStream stream, long offset) {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED,
                 "offset %d of stream %s is valid, but this proxy cannot read it yet; retry the request"
-                        .formatted(from.value(), stream.name()),
+                        .formatted(offset, stream.name()),
                 null);
     }
 }

@@ -37,8 +37,10 @@ public final class StreamService {
         this.streams = new StreamOperations(serving, dispatcher);
         this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
-        this.reads = new ReadOperations(serving, dispatcher);
-        this.cursors = new CursorOperations(serving, dispatcher);
+        StartPositionCheck positionCheck = new StartPositionCheck(serving.namespace(), writes);
+        ReadGate gate = new ReadGate(serving);
+        this.reads = new ReadOperations(serving, dispatcher, positionCheck, gate);
+        this.cursors = new CursorOperations(serving, dispatcher, positionCheck, gate);
         this.proxies = new ProxyOperations(serving.owned(), dispatcher);
         this.memory = serving.tails().memory();
     }
