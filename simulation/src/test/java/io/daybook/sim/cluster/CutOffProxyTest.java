@@ -118,9 +118,19 @@ class CutOffProxyTest {
         world.await(append(other, "s"));
 
         for (CompletableFuture<?> commit :
-                List.of(cursors.move(stream, held, 2, false), cursors.commit(CALLER, stream, "c", 2, false, false))) {
+                List.of(held.commit(2), cursors.commit(CALLER, stream, "c", 2, false, false))) {
             assertThatThrownBy(() -> afterFailover(commit)).hasMessageContaining("use another proxy");
         }
+    }
+
+    @Test
+    void keepsACursorAfterARenameAndACommitBeyondTheTail() {
+        StreamCursor held = world.await(
+                other.service().cursors().hold(CALLER, StreamRef.named("s"), "held", CursorOptions.DEFAULT));
+        world.await(client.rename("s", "renamed"));
+
+        assertThatThrownBy(() -> world.await(held.commit(2))).isInstanceOf(StreamException.OffsetBeyondTail.class);
+        world.await(held.commit(1));
     }
 
     /** The owner has acknowledged a record and failed, and no bookie knows that the record is confirmed. */
@@ -133,7 +143,7 @@ class CutOffProxyTest {
         Supplier<CompletableFuture<?>> send = () -> switch (request) {
             case "read" -> service.reads().resolve(CALLER, stream, StartPosition.offset(2));
             case "commit" -> service.cursors().commit(CALLER, stream, "c", 2, false, false);
-            default -> service.cursors().move(stream, held, 2, false);
+            default -> held.commit(2);
         };
         afterFailover(append(owner, "s").thenRun(() -> cut(owner, 0)));
         owner.node().pause(Duration.ofMinutes(1));

@@ -118,8 +118,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         long offset = Messages.unsigned("offset", request.getOffset());
         boolean rewind = request.getBack();
         resumeUnused = false;
-        StreamRef stream = Requests.stream(held.getStream(), held.getId());
-        return whenAcquired(acquired -> call.service().cursors().move(stream, acquired, offset, rewind))
+        return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
                 .whenComplete((stored, failure) -> {
                     Throwable cause = failure == null ? null : Futures.cause(failure);
                     if (cause instanceof StreamException.OffsetBeyondTail

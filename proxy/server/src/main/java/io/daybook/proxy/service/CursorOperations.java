@@ -1,6 +1,5 @@
 package io.daybook.proxy.service;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -78,7 +77,9 @@ public final class CursorOperations {
                 caller,
                 Action.CURSOR,
                 stream,
-                cleanup -> open(stream).thenCompose(found -> acquire(found, cursor, options, cleanup)));
+                cleanup -> open(stream)
+                        .thenCompose(found ->
+                                acquire(found, cursor, options, cleanup).thenApply(held -> checked(held, found))));
     }
 
     /**
@@ -95,9 +96,10 @@ public final class CursorOperations {
                 stream,
                 cleanup -> open(stream)
                         .thenCompose(found -> releaseIfAbandoned(
-                                found.resumeCursor(cursor, options, leaseEpoch),
-                                cleanup,
-                                StreamCursor::releaseUnlessResumed)));
+                                        found.resumeCursor(cursor, options, leaseEpoch),
+                                        cleanup,
+                                        StreamCursor::releaseUnlessResumed)
+                                .thenApply(held -> checked(held, found))));
     }
 
     /**
@@ -126,23 +128,6 @@ public final class CursorOperations {
     }
 
     /**
-     * Moves a cursor that {@link #hold} or {@link #resume} has returned. Fails with Unavailable if this proxy cannot yet read up to a valid
-     * offset, or is cut off from the bookies.
-     *
-     * @param reset whether the cursor may move back
-     */
-    public CompletableFuture<Void> move(StreamRef stream, StreamCursor held, long offset, boolean reset) {
-        return gate.commit(() -> (reset ? held.reset(offset) : held.commit(offset))
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.OffsetBeyondTail
-                        ? open(stream)
-                                .thenCompose(found -> positionCheck
-                                        .isBeyondTail(found, offset)
-                                        .thenCompose(beyond -> CompletableFuture.<Void>failedFuture(
-                                                beyond ? failure : StartPositionCheck.outdated(found, offset))))
-                        : CompletableFuture.failedFuture(failure)));
-    }
-
-    /**
      * Deletes a cursor, and returns whether it existed.
      *
      * @param nameVersion makes the request safe to retry; see {@link StreamOperations}
@@ -153,6 +138,10 @@ public final class CursorOperations {
                 Action.CURSOR,
                 stream,
                 cleanup -> requests.deleteCursor(stream.name(), stream.idOrZero(), cursor, nameVersion));
+    }
+
+    private StreamCursor checked(StreamCursor held, LogStream stream) {
+        return new CheckedCursor(held, stream, positionCheck, gate);
     }
 
     private static CompletableFuture<StreamCursor> acquire(

@@ -1,0 +1,76 @@
+package io.daybook.proxy.service;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * A cursor that this proxy holds for a client. A move fails with Unavailable if the proxy is cut off from the bookies, or cannot yet read
+ * up to a valid offset, so that the client retries it. Thread-safe.
+ */
+record CheckedCursor(StreamCursor held, LogStream stream, StartPositionCheck positionCheck, ReadGate gate)
+        implements StreamCursor {
+    @Override
+    public CompletableFuture<Void> commit(long offset) {
+        return move(offset, () -> held.commit(offset));
+    }
+
+    @Override
+    public CompletableFuture<Void> reset(long offset) {
+        return move(offset, () -> held.reset(offset));
+    }
+
+    private CompletableFuture<Void> move(long offset, Supplier<CompletableFuture<Void>> move) {
+        return gate.commit(() -> move.get()
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.OffsetBeyondTail
+                        ? positionCheck
+                                .isBeyondTail(stream, offset)
+                                .thenCompose(beyond -> CompletableFuture.<Void>failedFuture(
+                                        beyond ? failure : StartPositionCheck.outdated(stream, offset)))
+                        : CompletableFuture.failedFuture(failure)));
+    }
+
+    @Override
+    public String name() {
+        return held.name();
+    }
+
+    @Override
+    public long offset() {
+        return held.offset();
+    }
+
+    @Override
+    public long leaseEpoch() {
+        return held.leaseEpoch();
+    }
+
+    @Override
+    public CompletableFuture<Void> release() {
+        return held.release();
+    }
+
+    @Override
+    public void releaseAfter(Duration grace) {
+        held.releaseAfter(grace);
+    }
+
+    @Override
+    public void releaseUnlessResumed() {
+        held.releaseUnlessResumed();
+    }
+
+    @Override
+    public CompletableFuture<Void> closed() {
+        return held.closed();
+    }
+
+    @Override
+    public void close() {
+        held.close();
+    }
+}
