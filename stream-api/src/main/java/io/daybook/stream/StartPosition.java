@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind how the position is specified
  * @param value an offset for {@code OFFSET} and {@code TOKEN}, a number of records for {@code LAST}, milliseconds since
  *     the epoch for {@code TIME} and {@code EVENT_TIME}, a transaction id for {@code TXID} and {@code EXACT_TXID}, and otherwise 0
- * @param token the token for {@code TOKEN}, and otherwise null
+ * @param token the token for {@code TOKEN}, and otherwise null, except in a position that an internal method has returned
  * @param cursor the name of the cursor for {@code CURSOR}, and otherwise null
  */
 public record StartPosition(

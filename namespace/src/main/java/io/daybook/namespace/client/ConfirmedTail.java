@@ -7,6 +7,7 @@ import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
 import java.time.Duration;
@@ -55,6 +56,9 @@ final class ConfirmedTail {
                 StreamException.OffsetBeyondTail.class::isInstance,
                 () -> loop.<Tail>adopt(readers.describe(stream)).thenAccept(tail -> {
                     known = Math.max(known, tail.offset());
+                    if (offset > known && RestoreMutations.isHeld(tail.metadata())) {
+                        throw RestoreMutations.notRestoredYet(tail.metadata(), offset);
+                    }
                     if (offset > known) {
                         throw new StreamException.OffsetBeyondTail(
                                 known,

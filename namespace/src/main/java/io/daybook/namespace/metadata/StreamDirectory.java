@@ -204,8 +204,13 @@ public final class StreamDirectory {
                 partitions,
                 1,
                 partition -> readLive(partition)
-                        .thenCompose(found -> store.multi(
-                                streams.writeOps(ContestedName.unmarked(found.value()), found.version()), loop)));
+                        .thenCompose(found -> ContestedName.isMarked(found.value())
+                                ? store.multi(
+                                                streams.writeOps(
+                                                        ContestedName.unmarked(found.value()), found.version()),
+                                                loop)
+                                        .thenRun(() -> {})
+                                : loop.completed(null)));
     }
 
     /** A rename that is bound to fail must not disturb the stream's writer. */

@@ -1030,6 +1030,26 @@ class RestoreTest {
     }
 
     @Test
+    void rejectsNoTokenPermanentlyThatTheReconciliationRestores() {
+        StreamId id = world.await(namespace.create("s", PLAIN)).id();
+        writeSegment(0, 10);
+        Runnable loss = backUp(Source.BACKUP);
+        writeSegment(10, 20);
+        loss.run();
+        startClients();
+        world.runFor(Duration.ofSeconds(10));
+        StartPosition newer = StartPosition.offsetIn(id, 15);
+
+        assertThatThrownBy(() -> world.await(namespace.openReader("s", newer)))
+                .isInstanceOf(StreamException.Unavailable.class);
+        assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), newer)))
+                .isInstanceOf(StreamException.Unavailable.class);
+
+        reconcile();
+        assertThat(world.await(readAtProxy(StreamRef.named("s"), newer)).next()).isEqualTo(16);
+    }
+
+    @Test
     void changesNoStreamAndNoCursorUnderAnUnconfirmedName() {
         world.await(namespace.create("s", PLAIN));
         writeSegment(0, 10);

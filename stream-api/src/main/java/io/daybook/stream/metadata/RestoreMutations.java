@@ -65,6 +65,15 @@ public final class RestoreMutations {
         return stream.stored().getConfig().getWriters() == AllowedWriters.NONE_UNTIL_RECONCILED;
     }
 
+    /** Returns the failure for an offset beyond the tail of a held stream, whose reconciliation may still add that offset. */
+    public static StreamException notRestoredYet(StreamMetadata held, long offset) {
+        return new StreamException.Unavailable(
+                StreamException.Outcome.NOT_APPLIED,
+                "stream %s was restored from a backup that ends before offset %d; retry after 'daybook cluster restore' has reconciled it"
+                        .formatted(held.name(), offset),
+                null);
+    }
+
     /**
      * A stream as the bookies have it.
      *

@@ -20,6 +20,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
 import io.daybook.stream.metadata.ContestedName;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -353,7 +354,9 @@ public final class StreamReaders {
                 return;
             }
             long offset = choice.applyAsLong(tail);
-            if (offset > tail.offset()) {
+            if (offset > tail.offset() && RestoreMutations.isHeld(tail.metadata())) {
+                found.completeExceptionally(RestoreMutations.notRestoredYet(tail.metadata(), offset));
+            } else if (offset > tail.offset()) {
                 found.completeExceptionally(new StreamException.OffsetBeyondTail(
                         tail.offset(),
                         "offset %d of stream %s does not exist yet: the tail is at %d"
