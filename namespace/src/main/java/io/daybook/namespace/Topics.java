@@ -82,6 +82,9 @@ public interface Topics {
     /** Checks whether the metadata was restored, and {@code cluster resume-gc} has not been run since. */
     CompletableFuture<Boolean> isRestoring();
 
+    /** Checks whether an operator has renamed a topic to its own name since the last restore, so that no other stream will get that name back. */
+    CompletableFuture<Boolean> keepsName(StreamId id);
+
     /** Creates a topic atomically. Fails with {@code AlreadyExists} if a stream has the name of a partition. */
     CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config);
 

@@ -92,7 +92,7 @@ final class ClusterHealth {
                                     .mapToLong(report -> report.value().count())
                                     .sum());
             String advice =
-                    "Finish 'daybook cluster restore'; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
+                    "Finish 'daybook cluster restore' if you have not; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
             findings.add(Finding.of(CRITICAL, "metadata-restored", sentence)
                     .withAdvice(advice, "daybook cluster restore-report"));
         }

@@ -5,6 +5,7 @@ import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.util.List;
 import java.util.OptionalLong;
@@ -45,6 +46,11 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     @Override
     public CompletableFuture<Boolean> isRestoring() {
         return lifecycle.call(() -> components.topics().isRestoring());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> keepsName(StreamId id) {
+        return lifecycle.call(() -> components.directory().metadata(id).thenApply(ContestedName::isKept));
     }
 
     @Override

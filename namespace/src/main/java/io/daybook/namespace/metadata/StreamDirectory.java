@@ -192,25 +192,22 @@ public final class StreamDirectory {
 
     /** Lets a stream, and the further partitions of its topic, keep a {@linkplain ContestedName contested name}. */
     private Promise<Void> confirmName(NameGuard guard, StreamMetadata stream) {
-        if (!ContestedName.isMarked(stream)) {
+        if (ContestedName.isKept(stream)) {
             return loop.completed(null);
         }
         guard.checkVersion();
-        // Partition 0 comes last, so that a retry finds it marked until all are done.
+        // Partition 0 comes last, so that a retry continues until all are done.
         List<StreamId> partitions = new ArrayList<>(TopicMetadata.furtherPartitions(stream));
         partitions.add(stream.id());
         return Async.forEach(
-                loop,
-                partitions,
-                1,
-                partition -> readLive(partition)
-                        .thenCompose(found -> ContestedName.isMarked(found.value())
-                                ? store.multi(
-                                                streams.writeOps(
-                                                        ContestedName.unmarked(found.value()), found.version()),
-                                                loop)
-                                        .thenRun(() -> {})
-                                : loop.completed(null)));
+                loop, partitions, 1, partition -> readLive(partition).thenCompose(this::keepName));
+    }
+
+    private Promise<Void> keepName(Versioned<StreamMetadata> stream) {
+        return ContestedName.isKept(stream.value())
+                ? loop.completed(null)
+                : store.multi(streams.writeOps(ContestedName.kept(stream.value()), stream.version()), loop)
+                        .thenRun(() -> {});
     }
 
     /** A rename that is bound to fail must not disturb the stream's writer. */

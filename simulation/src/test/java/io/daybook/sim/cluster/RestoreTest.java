@@ -1186,6 +1186,13 @@ class RestoreTest {
         append(world.await(namespace.openWriter("s/2")), 0, 1);
         checkRecords(0, 10);
         assertThat(contested(reconcile())).as("a repeated restore").isEmpty();
+        assertThat(world.await(namespace.topics().keepsName(id))).isTrue();
+
+        backUp(Source.BACKUP).run();
+        reconcile();
+        assertThat(world.await(namespace.topics().keepsName(id)))
+                .as("after the next restore")
+                .isFalse();
     }
 
     private static List<String> contested(Findings findings) {

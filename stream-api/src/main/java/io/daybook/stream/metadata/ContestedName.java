@@ -24,13 +24,29 @@ public final class ContestedName {
     }
 
     public static StreamMetadata marked(StreamMetadata stream) {
-        return stream.with(next -> next.stored =
-                next.stored.toBuilder().setContestedName(stream.name()).build());
+        return stream.with(next -> next.stored = next.stored.toBuilder()
+                .setContestedName(stream.name())
+                .clearConfirmedName()
+                .build());
     }
 
     public static StreamMetadata unmarked(StreamMetadata stream) {
-        return stream.with(next ->
-                next.stored = next.stored.toBuilder().clearContestedName().build());
+        return stream.with(next -> next.stored = next.stored.toBuilder()
+                .clearContestedName()
+                .clearConfirmedName()
+                .build());
+    }
+
+    /** Returns whether an operator has decided since the last restore that the stream keeps its name. */
+    public static boolean isKept(StreamMetadata stream) {
+        return stream.stored().getConfirmedName().equals(stream.name());
+    }
+
+    public static StreamMetadata kept(StreamMetadata stream) {
+        return stream.with(next -> next.stored = next.stored.toBuilder()
+                .clearContestedName()
+                .setConfirmedName(stream.name())
+                .build());
     }
 
     /** Returns the failure for a new writer or reader, or null if the stream is not marked. */

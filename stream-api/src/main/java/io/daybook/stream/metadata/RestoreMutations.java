@@ -47,7 +47,7 @@ public final class RestoreMutations {
     /** Holds a stream, and optionally keeps the {@link #backupEnd} and {@link #shortenedEnd} of an earlier restore. */
     public static byte[] hold(byte[] node, boolean keepBackupEnd, boolean keepShortenedEnd) {
         StreamRecord.Builder stream =
-                StreamMetadataFormat.parse(node).toBuilder().clearOwner();
+                StreamMetadataFormat.parse(node).toBuilder().clearOwner().clearConfirmedName();
         if (stream.getState() != StreamState.DELETING) {
             if (!keepBackupEnd || !stream.hasBackupEnd()) {
                 stream.setBackupEnd(stream.getTail().getNextOffset());

@@ -31,6 +31,9 @@ public interface TopicCatalog {
     /** Finds out whether a metadata restore is in progress, during which a missing topic may return. */
     CompletableFuture<Boolean> isRestoring();
 
+    /** Finds out whether an operator has confirmed the name of a topic since the last restore. */
+    CompletableFuture<Boolean> keepsName(Uuid id);
+
     /** Discards what is cached about a topic, after a change or after a failure that shows the entry to be outdated. */
     void invalidate(String name);
 

@@ -106,7 +106,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     }
 
     /**
-     * A restore can give a name back to an earlier topic. Until the restore has ended,
+     * A restore can give a name back to an earlier topic. Until the restore has ended or an operator has confirmed the name,
      * that topic is missing for a group with offsets in its successor, which would otherwise ignore and overwrite them.
      */
     CompletableFuture<NamedTopics> hideSuperseded(NamedTopics topics, String group, Stream<TopicPartition> partitions) {
@@ -122,10 +122,13 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
                         && shard.offsets().isOfOtherTopic(group, partition, topics.id(partition.topic())))
                 .map(TopicPartition::topic)
                 .collect(Collectors.toSet());
-        return names.isEmpty()
-                ? CompletableFuture.completedFuture(topics)
-                : restore.error(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.COORDINATOR_NOT_AVAILABLE)
-                        .thenApply(error -> error == Errors.NONE ? topics : topics.withError(names, error));
+        CompletableFuture<NamedTopics> visible = CompletableFuture.completedFuture(topics);
+        for (String name : names) {
+            visible = visible.thenCombine(
+                    restore.errorIfSuperseded(group, name, () -> catalog.keepsName(topics.id(name))),
+                    (others, error) -> error == Errors.NONE ? others : others.withError(Set.of(name), error));
+        }
+        return visible;
     }
 
     @Override

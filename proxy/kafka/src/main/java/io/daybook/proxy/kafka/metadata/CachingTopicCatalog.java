@@ -31,6 +31,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -389,9 +390,18 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     @Override
     public CompletableFuture<Boolean> isRestoring() {
+        return checkRestore(store::isRestoring);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> keepsName(Uuid id) {
+        return checkRestore(() -> store.keepsName(Objects.requireNonNull(Topic.streamOf(id))));
+    }
+
+    private CompletableFuture<Boolean> checkRestore(Supplier<CompletableFuture<Boolean>> check) {
         // The later requests of a connection, such as heartbeats, wait behind the one that needs this check.
         return connected
-                ? Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "checking for a restore", store.isRestoring())
+                ? Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "checking for a restore", check.get())
                 : CompletableFuture.failedFuture(new StreamException.Unavailable(
                         StreamException.Outcome.NOT_APPLIED, "the metadata store is disconnected", null));
     }

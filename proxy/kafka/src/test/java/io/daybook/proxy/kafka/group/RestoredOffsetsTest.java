@@ -82,6 +82,18 @@ final class RestoredOffsetsTest {
             namespace.rename("generated", TOPIC).join();
             eventually().until(() -> fetch(connection).errorCode() == Errors.NONE.code());
             assertThat(fetch(connection).committedOffset()).isEqualTo(5);
+
+            // An operator who keeps the other topic can reset the group without waiting for the end of the restore.
+            namespace.rename(TOPIC, "generated").join();
+            namespace.create(TOPIC).join();
+            eventually().until(() -> fetch(connection).errorCode() == Errors.UNSTABLE_OFFSET_COMMIT.code());
+            namespace.rename(TOPIC, TOPIC).join();
+            eventually().until(() -> fetch(connection).errorCode() == Errors.NONE.code());
+            assertThat(fetch(connection).committedOffset()).isEqualTo(OffsetFetchResponse.INVALID_OFFSET);
+            admin.alterConsumerGroupOffsets(GROUP, Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .get();
+            assertThat(fetch(connection).committedOffset()).isZero();
         }
     }
 

@@ -148,6 +148,11 @@ final class TopicImagesTest {
         }
 
         @Override
+        public CompletableFuture<Boolean> keepsName(Uuid id) {
+            return CompletableFuture.completedFuture(false);
+        }
+
+        @Override
         public CompletableFuture<Boolean> isRestoring() {
             return CompletableFuture.completedFuture(restoring);
         }
