@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rename",
         description =
-                "Renames a stream. Open readers and writers are not affected. After a restore, renaming a stream or topic to its own name lets it keep a contested name.",
+                "Renames a stream. Open readers and writers are not affected. After a restore, renaming a stream or topic to its own name confirms that name: the stream keeps it if it was contested, and Kafka groups stop waiting for another stream to get it back.",
         footer = {"", "Example: daybook stream rename numbers figures"})
 final class StreamRename extends StreamCommand.SingleStreamCommand {
     @Parameters(index = "1", paramLabel = "NEW", description = "the new name")

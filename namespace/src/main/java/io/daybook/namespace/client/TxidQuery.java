@@ -15,6 +15,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.TxidRange;
+import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
@@ -52,6 +53,8 @@ final class TxidQuery {
             StreamMetadata metadata = ends.tail().metadata();
             long last = ends.txids().last().orElse(0);
             if (txid - 1 > last) {
+                // A restore may still add the txid, or find that the caller means another stream.
+                ContestedName.checkConfirmed(metadata);
                 throw new StreamException.OffsetBeyondTail(
                         ends.tail().offset(),
                         "txid %d of stream %s does not exist yet: the last txid is %d"

@@ -200,7 +200,15 @@ public final class StreamDirectory {
         List<StreamId> partitions = new ArrayList<>(TopicMetadata.furtherPartitions(stream));
         partitions.add(stream.id());
         return Async.forEach(
-                loop, partitions, 1, partition -> readLive(partition).thenCompose(this::keepName));
+                loop,
+                partitions,
+                1,
+                partition -> readLive(partition).thenCompose(found -> {
+                    if (partition.equals(stream.id()) && !found.value().name().equals(stream.name())) {
+                        throw wrongName(new StreamName(stream.name()), partition);
+                    }
+                    return keepName(found);
+                }));
     }
 
     private Promise<Void> keepName(Versioned<StreamMetadata> stream) {

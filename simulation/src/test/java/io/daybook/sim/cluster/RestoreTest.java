@@ -1044,6 +1044,8 @@ class RestoreTest {
                 .isInstanceOf(StreamException.Unavailable.class);
         assertThatThrownBy(() -> world.await(readAtProxy(StreamRef.named("s"), newer)))
                 .isInstanceOf(StreamException.Unavailable.class);
+        assertThatThrownBy(() -> world.await(namespace.openReader("s", StartPosition.exactTxid(Long.MAX_VALUE))))
+                .isInstanceOf(StreamException.Unavailable.class);
 
         reconcile();
         assertThat(world.await(readAtProxy(StreamRef.named("s"), newer)).next()).isEqualTo(16);
