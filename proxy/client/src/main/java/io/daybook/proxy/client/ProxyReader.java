@@ -80,6 +80,9 @@ final class ProxyReader implements StreamReader {
     private boolean endOfStream;
     private boolean closed;
 
+    /** Whether the application has read or waited during the current series of retries. */
+    private boolean readWhileRetrying;
+
     private volatile long offset;
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
@@ -242,6 +245,9 @@ final class ProxyReader implements StreamReader {
         if (reason instanceof StreamException.Unavailable) {
             pool.avoid(failed.proxy);
         }
+        if (retries.failures() == 0) {
+            readWhileRetrying = waiting != null;
+        }
         if (retriable && !retries.isExhausted(reason)) {
             reconnect = retries.retryLater(reason, () -> connect(pool.preferredProxy()));
         } else if (!opened.isDone()) {
@@ -249,7 +255,8 @@ final class ProxyReader implements StreamReader {
             end();
         } else {
             retries.reset();
-            failure = reason;
+            // A retriable failure that has delayed no read may be outdated by the next one, which reconnects.
+            failure = retriable && !readWhileRetrying ? null : reason;
             deliver();
         }
     }
@@ -273,6 +280,7 @@ final class ProxyReader implements StreamReader {
         }
         stopWaiting();
         waiting = read;
+        readWhileRetrying = true;
         pageBytes = 0;
         if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
             connect(pool.preferredProxy());

@@ -83,6 +83,24 @@ class ProxyReaderTest {
     }
 
     @Test
+    void reportsNoFailureThatEndedBeforeTheNextRead() {
+        CompletableFuture<Void> rejected = new CompletableFuture<>();
+        scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
+        sessions.add(client -> {
+            proxy.advanceClock(Duration.ofMinutes(2));
+            client.onError(
+                    Failures.of(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired")));
+            rejected.complete(null);
+        });
+        StreamReader idle = open();
+        Awaiting.real(rejected);
+        // The response to this call follows the rejection on the same connection.
+        open().close();
+
+        assertThat(Awaiting.real(idle.next()).size()).isEqualTo(1);
+    }
+
+    @Test
     void retriesReadWhileNextProxySeesLowerTail() {
         scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "lost", null));
         sessions.add(client -> {
