@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.audit.RateLimitedLog;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.wire.Redirects;
@@ -32,6 +33,7 @@ final class ProxyPool {
     // The proxies that have not replied since they were found silent. All loops share this set too.
     private final Set<HostPort> silent;
     private final Map<HostPort, HealthCheck> separateChecks = new HashMap<>();
+    private final RateLimitedLog retryWarnings = RetrySchedule.newWarnings();
 
     /** Creates a pool that connects on demand. */
     ProxyPool(
@@ -67,6 +69,10 @@ final class ProxyPool {
 
     ProxyClientMetrics metrics() {
         return metrics;
+    }
+
+    RateLimitedLog retryWarnings() {
+        return retryWarnings;
     }
 
     /** Returns the number of proxies in the client's URI. */

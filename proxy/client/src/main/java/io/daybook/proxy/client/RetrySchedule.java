@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.audit.RateLimitedLog;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
@@ -38,6 +39,11 @@ final class RetrySchedule {
     RetrySchedule(ProxyPool pool, Supplier<String> operation) {
         this.pool = pool;
         this.operation = operation;
+    }
+
+    /** Creates the log that the schedules of a pool share, because a failover can delay thousands of streams. */
+    static RateLimitedLog newWarnings() {
+        return new RateLimitedLog(LOG::warn);
     }
 
     /** Returns whether the same request may succeed later, or through another proxy. */
@@ -81,11 +87,17 @@ final class RetrySchedule {
         }
         if (!warned && hasLasted(WARN_AFTER)) {
             warned = true;
-            LOG.warn(
-                    "cannot {}, retrying for up to {}: {}",
-                    operation.get(),
-                    Durations.format(pool.config().retryTimeout()),
-                    failure.getMessage());
+            pool.retryWarnings()
+                    .log(
+                            suppressed -> "cannot %s, retrying for up to %s: %s%s"
+                                    .formatted(
+                                            operation.get(),
+                                            Durations.format(pool.config().retryTimeout()),
+                                            failure.getMessage(),
+                                            suppressed == 0
+                                                    ? ""
+                                                    : " (%d similar warnings were suppressed)".formatted(suppressed)),
+                            pool.loop().clock().nanos());
         }
         return pool.loop().schedule(backoff(failure).toNanos(), retry);
     }
