@@ -264,7 +264,7 @@ public final class RestoreCommand extends ConnectedCommand {
         long contested = findings.count(LedgerOutcome.CONTESTED);
         if (contested > 0) {
             System.err.printf(
-                    "streams whose names had passed to other streams: %d; they reject writers and readers until you rename or delete them%n",
+                    "streams whose names had passed to other streams: %d; they reject writers and readers until you rename or delete them; to keep a name, run 'daybook stream rename NAME NAME', and reset the topic's Kafka groups%n",
                     contested);
         }
         if (held > 0) {

@@ -69,7 +69,7 @@ public final class RestoreMutations {
     public static StreamException notRestoredYet(StreamMetadata held, long offset) {
         return new StreamException.Unavailable(
                 StreamException.Outcome.NOT_APPLIED,
-                "stream %s was restored from a backup that ends before offset %d; retry after 'daybook cluster restore' has reconciled it"
+                "stream %s was restored from a backup that does not contain offset %d; retry after 'daybook cluster restore' has reconciled it"
                         .formatted(held.name(), offset),
                 null);
     }
