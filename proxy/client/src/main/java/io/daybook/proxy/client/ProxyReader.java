@@ -83,6 +83,9 @@ final class ProxyReader implements StreamReader {
     /** Whether the application has read or waited during the current series of retries. */
     private boolean readWhileRetrying;
 
+    /** Whether the last failure was not reported. The next one is, or an application that polls rarely would never see any. */
+    private boolean failureDropped;
+
     private volatile long offset;
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
@@ -256,7 +259,8 @@ final class ProxyReader implements StreamReader {
         } else {
             retries.reset();
             // A retriable failure that has delayed no read may be outdated by the next one, which reconnects.
-            failure = retriable && !readWhileRetrying ? null : reason;
+            failureDropped = retriable && !readWhileRetrying && !failureDropped;
+            failure = failureDropped ? null : reason;
             deliver();
         }
     }

@@ -84,20 +84,48 @@ class ProxyReaderTest {
 
     @Test
     void reportsNoFailureThatEndedBeforeTheNextRead() {
+        CompletableFuture<Void> rejected = scriptExhaustedRetries(CompletableFuture.completedFuture(null));
+        StreamReader idle = open();
+        awaitDelivery(rejected);
+
+        assertThat(Awaiting.real(idle.next()).size()).isEqualTo(1);
+    }
+
+    @Test
+    void reportsALastingFailureToAnApplicationThatPollsRarely() {
+        CompletableFuture<Void> rejected = scriptExhaustedRetries(CompletableFuture.completedFuture(null));
+        StreamReader polling = open();
+        awaitDelivery(rejected);
+
+        CompletableFuture<Records> poll = new CompletableFuture<>();
+        CompletableFuture<Void> rejectedAgain = scriptExhaustedRetries(poll);
+        poll.complete(Awaiting.real(polling.next(1, 1, Duration.ZERO)));
+        awaitDelivery(rejectedAgain);
+
+        assertThatThrownBy(() -> Awaiting.real(polling.next())).isInstanceOf(StreamException.Unauthenticated.class);
+    }
+
+    /** Scripts a session that fails after {@code start}, and a retry that is rejected too late for another one. */
+    private CompletableFuture<Void> scriptExhaustedRetries(CompletableFuture<?> start) {
         CompletableFuture<Void> rejected = new CompletableFuture<>();
-        scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
+        sessions.add(client -> {
+            client.onNext(ReadResponse.getDefaultInstance());
+            start.thenRun(() -> client.onError(
+                    Failures.of(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null))));
+        });
         sessions.add(client -> {
             proxy.advanceClock(Duration.ofMinutes(2));
             client.onError(
                     Failures.of(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired")));
             rejected.complete(null);
         });
-        StreamReader idle = open();
-        Awaiting.real(rejected);
-        // The response to this call follows the rejection on the same connection.
-        open().close();
+        return rejected;
+    }
 
-        assertThat(Awaiting.real(idle.next()).size()).isEqualTo(1);
+    /** The response to another call follows the rejection on the same connection. */
+    private void awaitDelivery(CompletableFuture<Void> rejected) {
+        Awaiting.real(rejected);
+        open().close();
     }
 
     @Test
