@@ -83,6 +83,10 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
                     "bookie.server.RestoredMetadataTest",
                     "keepsALostLedgerWhoseIdWasReusedAndDeleted"),
             new DedicatedCheck(
+                    "ACCEPTS_ANY_TOKEN",
+                    "bookie.server.RestoredMetadataTest",
+                    "acceptsOnlyTheStoredLedgersTokenOnANewConnectionDuringAnOutage"),
+            new DedicatedCheck(
                     "IDLE_WRITER_STAYS", "sim.ledger.IdleWriterTest", "completesDrainWhileWriterIsIdle", List.of(0)));
 
     DedicatedCheck(String bug, String type, String method) {

@@ -25,6 +25,7 @@ final class PlantedBugsTest {
     private static final Path LEDGER_TESTS = Path.of("../ledger-core/src/test/java/io/daybook/ledger");
     private static final Map<String, String> UNIT_TESTS = Map.of(
             "CHANGES_OVER_RECOVERY", "write/WriterRulesTest.java",
+            "COUNTS_LEAVING_ACKS", "write/WriterRulesTest.java",
             "GIVES_UP_AFTER_A_LOST_RACE", "write/WriterRegressionTest.java",
             "WAITS_FOR_ALL_FENCES", "recover/RecoveryRegressionTest.java");
     private static final Scenario PASSING = new Scripted(seed -> {});

@@ -54,6 +54,25 @@ final class WriterRulesTest {
     }
 
     @Test
+    void mustIgnoreAckOfLeavingBookieWhileChangeIsOverdue() {
+        assertRuleIsNeeded("COUNTS_LEAVING_ACKS", OverdueAfterItsAck.class, "acknowledged");
+    }
+
+    static final class OverdueAfterItsAck extends Schedule {
+        @Override
+        public void run() {
+            w.append();
+            w.append();
+            w.ok("b1", 0);
+            w.failAdd("b1", 1);
+            w.protocol.onChangeOverdue();
+            w.ok("b2", 0);
+            // If the change was written, b3 and b4 can tell a recovery that entry 0 does not exist.
+            nothingIsAcknowledged();
+        }
+    }
+
+    @Test
     void mustIgnoreLateAckOfReplacedBookie() {
         // Counterexample X5.
         assertRuleIsNeeded("COUNTS_LATE_ACKS", LateAck.class, "acknowledged");
