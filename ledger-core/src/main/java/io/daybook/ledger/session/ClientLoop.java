@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
@@ -71,6 +72,8 @@ public final class ClientLoop {
     private final Promise<Void> handlesClosed;
     private Membership lastMembership;
     private boolean metadataSuspended;
+    // When the last suspension of the metadata session ended.
+    private OptionalLong metadataResumedNanos = OptionalLong.empty();
     private boolean closed;
 
     public ClientLoop(
@@ -275,6 +278,9 @@ public final class ClientLoop {
 
     /** Records the state of the connection to the metadata store. */
     public void onSession(MetaStore.Session state) {
+        if (metadataSuspended && state != MetaStore.Session.SUSPENDED) {
+            metadataResumedNanos = OptionalLong.of(loop.clock().nanos());
+        }
         metadataSuspended = state == MetaStore.Session.SUSPENDED;
         batcher.sendCreationTokens(metadataSuspended);
         if (metadataSuspended) {
@@ -285,6 +291,11 @@ public final class ClientLoop {
     /** Returns whether the metadata store is known to be unreachable. */
     public boolean isMetadataSuspended() {
         return metadataSuspended;
+    }
+
+    /** Returns when the last suspension of the metadata session ended, if there was one. */
+    public OptionalLong metadataResumedNanos() {
+        return metadataResumedNanos;
     }
 
     /** Forgets the failures of bookies that have registered again, and then notifies the handles. */

@@ -78,7 +78,10 @@ public interface AppendEffects<T> {
     /** Schedules a call of {@link AppendProtocol#onMembersRetry} after a backoff, unless one is scheduled. */
     default void retryMembers() {}
 
-    /** Returns whether a writer without replacements may still wait for its failed bookies (R46j). */
+    /**
+     * Returns whether a writer without replacements may still wait for its failed bookies. It may do so for a limited
+     * time during and after a metadata outage (R46j).
+     */
     default boolean mayAwaitMembers() {
         return false;
     }

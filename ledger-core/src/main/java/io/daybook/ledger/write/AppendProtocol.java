@@ -354,7 +354,7 @@ public final class AppendProtocol<T> {
 
     /** Resends to the failed bookies that an ack quorum needs, after {@link AppendEffects#retryMembers} (R46j). */
     void onMembersRetry() {
-        long slots = irreplaceableSlots();
+        long slots = awaitsMembers() ? neededSlots() : irreplaceableSlots();
         if (slots != 0) {
             trace.note("tried again for the ack quorum: %s", change.describe(slots));
             restore(slots);
@@ -362,13 +362,26 @@ public final class AppendProtocol<T> {
         maybeChange();
     }
 
+    /** Returns the failed slots that an ack quorum needs. */
+    private long neededSlots() {
+        return change.failed() & ensemble.writeSetsWithoutAckQuorum(change.failed());
+    }
+
+    /** Returns whether only failed members can restore the ack quorum, and the writer may still wait for them. */
+    private boolean awaitsMembers() {
+        return mode == Mode.RUN
+                && neededSlots() != 0
+                && effects.mayAwaitMembers()
+                && change.plan(effects::pickQuarantined).verdict() == EnsembleChange.Verdict.TOO_FEW;
+    }
+
     /** Returns the failed slots that an ack quorum needs, and that cannot be replaced until the metadata store responds. */
     private long irreplaceableSlots() {
-        long needed = change.failed() & ensemble.writeSetsWithoutAckQuorum(change.failed());
+        long needed = neededSlots();
         if (mode == Mode.CHANGING && changeOverdue) {
             return needed & ~leavingSlots;
         }
-        return mode == Mode.RUN && effects.isMetadataSuspended() ? needed : 0;
+        return mode == Mode.RUN && (isSealing() || effects.isMetadataSuspended()) ? needed : 0;
     }
 
     private void scheduleMembersRetry() {
@@ -674,7 +687,10 @@ public final class AppendProtocol<T> {
             restoreOneLaggard();
         }
         restoreNeeded(effects.isMetadataSuspended());
-        scheduleMembersRetry();
+        if (neededSlots() != 0) {
+            // Appends are stalled, so they must not wait for the backoff of the change.
+            effects.retryMembers();
+        }
         if (change.anyFailed()) {
             retries.schedule();
         }
@@ -706,9 +722,9 @@ public final class AppendProtocol<T> {
             maybeChange();
             return;
         }
-        if (irreplaceableSlots() != 0
-                && (plan.verdict() == EnsembleChange.Verdict.CHANGE || effects.mayAwaitMembers())) {
-            // Neither a new ensemble nor a new ledger can be written now (R46j).
+        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW ? effects.mayAwaitMembers() : irreplaceableSlots() != 0) {
+            // During a metadata outage, neither a new ensemble nor a new ledger can be written. Just after one, the
+            // failed bookies may be about to return (R46j).
             effects.retryMembers();
             return;
         }

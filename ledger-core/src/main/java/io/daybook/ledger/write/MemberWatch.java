@@ -29,6 +29,8 @@ final class MemberWatch {
     private static final Duration ABSENCE_GRACE = Duration.ofSeconds(15);
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+    // Longer, because each attempt costs an ensemble change.
+    private static final Duration REPLACEMENT_RETRY_DELAY = Duration.ofSeconds(4);
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
     private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
@@ -44,6 +46,9 @@ final class MemberWatch {
         void onMemberLostData(BookieId member);
     }
 
+    /** The bookie registry and the time at which a member failed. */
+    private record Failure(Membership registry, long nanos) {}
+
     private final Loop loop;
     private final AppendProtocol<?> protocol;
     private final Supplier<Membership> membership;
@@ -58,8 +63,8 @@ final class MemberWatch {
      */
     private final Map<BookieId, String> incarnations = new TreeMap<>();
 
-    /** The bookies that have failed while the LAC was {@link #failuresLac}, with the registry at that time. */
-    private final Map<BookieId, Membership> failures = new TreeMap<>();
+    /** The bookies that have failed while the LAC was {@link #failuresLac}. */
+    private final Map<BookieId, Failure> failures = new TreeMap<>();
 
     private long failuresLac = -1;
     // The last entry that had to wait for a retry, and when it began to wait.
@@ -127,7 +132,7 @@ final class MemberWatch {
             failuresLac = protocol.lastAddConfirmed();
             failures.clear();
         }
-        failures.put(member, membership.get());
+        failures.put(member, new Failure(membership.get(), loop.clock().nanos()));
     }
 
     /**
@@ -135,8 +140,14 @@ final class MemberWatch {
      * that makes no progress therefore runs out of bookies to try (R46j).
      */
     boolean mayHaveRecovered(BookieId bookie) {
-        Membership atFailure = failuresLac == protocol.lastAddConfirmed() ? failures.get(bookie) : null;
-        return atFailure == null || membership.get().hasRegisteredSince(atFailure, bookie);
+        Failure failure = failuresLac == protocol.lastAddConfirmed() ? failures.get(bookie) : null;
+        return failure == null || membership.get().hasRegisteredSince(failure.registry(), bookie);
+    }
+
+    /** Returns whether a former member failed long enough ago to be tried as a replacement after an outage (R46j). */
+    boolean isDueAsReplacement(BookieId bookie) {
+        Failure failure = failures.get(bookie);
+        return failure == null || loop.clock().nanos() - failure.nanos() >= REPLACEMENT_RETRY_DELAY.toNanos();
     }
 
     /** Runs {@code retry} after a short delay, unless one is scheduled. Each connection adds its own backoff. */

@@ -9,6 +9,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.CasOutcome;
 import io.daybook.ledger.session.ClientLoop;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,12 @@ final class MetadataUpdater {
     /** How long confirmations wait for an ensemble change. Waiting saves a repair of the replacement's copies (R46k). */
     private static final Duration CHANGE_WAIT = Duration.ofMillis(500);
 
+    /**
+     * How long bookies may need to serve again after a metadata outage (R46j). They have to reconnect to the store or
+     * finish their start, and the writer's connections to them have to time out and back off.
+     */
+    private static final Duration OUTAGE_GRACE = Duration.ofSeconds(15);
+
     private final LedgerId ledger;
     private final AppendProtocol<?> protocol;
     private final ClientLoop clientLoop;
@@ -31,6 +38,8 @@ final class MetadataUpdater {
 
     // Whether the last request found the metadata store unreachable.
     private boolean storeUnavailable;
+    // When the last overdue or postponed write ended. A short outage need not suspend the session.
+    private OptionalLong delayedWriteEndNanos = OptionalLong.empty();
 
     /**
      * Creates the updater.
@@ -55,10 +64,14 @@ final class MetadataUpdater {
                 overdue.cancel();
             }
             storeUnavailable = isUnavailable(failure);
+            long endNanos = loop.clock().nanos();
+            if (storeUnavailable || endNanos - startNanos >= CHANGE_WAIT.toNanos()) {
+                delayedWriteEndNanos = OptionalLong.of(endNanos);
+            }
             event.accept(() -> {
                 if (outcome instanceof CasOutcome.Applied applied) {
                     if (protocol.mode() == AppendProtocol.Mode.CHANGING) {
-                        clientLoop.metrics().ensembleChanges.record(loop.clock().nanos() - startNanos);
+                        clientLoop.metrics().ensembleChanges.record(endNanos - startNanos);
                     }
                     protocol.onCommitted(applied.written().version());
                 } else if (outcome instanceof CasOutcome.Conflict conflict) {
@@ -95,6 +108,17 @@ final class MetadataUpdater {
                 event.accept(protocol::onChangeRetry);
             }
         });
+    }
+
+    /** Returns whether a metadata outage has ended so recently that bookies may still be recovering from it. */
+    boolean hadRecentOutage() {
+        return isRecent(clientLoop.metadataResumedNanos()) || isRecent(delayedWriteEndNanos);
+    }
+
+    private boolean isRecent(OptionalLong nanos) {
+        long graceNanos = Math.min(
+                OUTAGE_GRACE.toNanos(), clientLoop.config().quarantine().toNanos());
+        return nanos.isPresent() && loop.clock().nanos() - nanos.getAsLong() < graceNanos;
     }
 
     private boolean isStoreUnreachable() {

@@ -636,7 +636,12 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public Choice pickQuarantined(List<BookieId> ensemble, List<Integer> slots) {
-        return clientLoop.replacements(metadata.replication(), ensemble, slots, members::mayHaveRecovered);
+        boolean afterOutage = metadataUpdater.hadRecentOutage();
+        return clientLoop.replacements(
+                metadata.replication(),
+                ensemble,
+                slots,
+                bookie -> members.mayHaveRecovered(bookie) || (afterOutage && members.isDueAsReplacement(bookie)));
     }
 
     @Override
@@ -713,7 +718,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public boolean mayAwaitMembers() {
-        return !members.hasRetriedFor(clientLoop.config().quarantine());
+        return isMetadataSuspended()
+                ? !members.hasRetriedFor(clientLoop.config().quarantine())
+                : metadataUpdater.hadRecentOutage();
     }
 
     @Override

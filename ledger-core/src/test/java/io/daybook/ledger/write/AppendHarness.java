@@ -53,6 +53,7 @@ public class AppendHarness implements AppendEffects<String> {
     WriterFailure ended;
 
     int changeRetries;
+    int memberRetries;
     Runnable onAcknowledged = () -> {};
 
     AppendHarness(Replication replication, String... members) {
@@ -186,6 +187,11 @@ public class AppendHarness implements AppendEffects<String> {
     public void retrySlot(int slot, int generation, long pauseNanos) {
         effects.add("retrySlot");
         pauses.add(pauseNanos);
+    }
+
+    @Override
+    public void retryMembers() {
+        memberRetries++;
     }
 
     @Override

@@ -69,6 +69,18 @@ class OverdueChangeTest {
         assertThat(w.acknowledged).containsExactly("e0", "e1");
     }
 
+    @Test
+    void doesNotWaitForTheBackoffOfAPostponedChangeWithoutAnAckQuorum() {
+        w.failAdd("b2", 1);
+        w.memberRetries = 0;
+
+        w.protocol.onMetadataUnavailable("no response", null);
+
+        assertThat(w.memberRetries).isOne();
+        w.protocol.onMembersRetry();
+        assertThat(w.writes).hasSize(2);
+    }
+
     private void store(long... entries) {
         w.ok("b1", entries);
         w.ok("b2", entries);

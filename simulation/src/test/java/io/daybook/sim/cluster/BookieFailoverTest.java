@@ -99,8 +99,7 @@ class BookieFailoverTest {
     void keepsAcknowledgingWhenABookieFailsDuringAMetadataOutage() {
         LedgerWriter writer = create();
         ClusterBookie failed = member(writer, 0);
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         failed.node().kill();
 
         append(writer, 10);
@@ -150,8 +149,7 @@ class BookieFailoverTest {
         keep(3);
         LedgerWriter one = create();
         LedgerWriter other = create();
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         cluster.bookies()
                 .forEach(bookie ->
                         world.network().reset(node.name(), bookie.node().name()));
@@ -163,8 +161,7 @@ class BookieFailoverTest {
     @Test
     void reconnectsToAFailedBookieWhenAnotherFailsDuringAMetadataOutage() {
         LedgerWriter writer = create();
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         quarantine(writer, 0);
         member(writer, 1).node().kill();
 
@@ -176,8 +173,7 @@ class BookieFailoverTest {
     void reconnectsToTwoMembersDuringAMetadataOutage(int bookies, int breakSeconds) {
         keep(bookies);
         LedgerWriter writer = create();
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
 
         appendAcrossBreak(writer, breakSeconds, 0, 1);
 
@@ -195,8 +191,7 @@ class BookieFailoverTest {
         node.metaStore().stall(Duration.ofMillis(100));
         CompletableFuture<Long> interrupted = writer.append(ENTRY);
         world.runFor(Duration.ofMillis(50));
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         promptly(interrupted);
 
         appendAcrossBreak(writer, breakSeconds, 1);
@@ -212,16 +207,7 @@ class BookieFailoverTest {
     void reconnectsToMembersThatFailedJustBeforeAnOutageWasNoticed() {
         keep(3);
         LedgerWriter writer = create();
-        ClusterBookie restarted = member(writer, 2);
-        stop(restarted);
-        append(writer, 2);
-        restart(restarted);
-        node.metaStore().stall(HANG);
-        // The restarted bookie lacks entries, so the writer begins a new fragment.
-        for (int i = 0; i < 200 && !world.await(writer.decisions()).contains("change from entry"); i++) {
-            append(writer, 1);
-        }
-        assertThat(world.await(writer.decisions())).contains("change from entry");
+        stallNewFragment(writer);
         CompletableFuture<Long> interrupted = breakConnections(writer, 0, 1);
         world.network().healAll();
 
@@ -233,11 +219,132 @@ class BookieFailoverTest {
     }
 
     @Test
+    void reconnectsToMembersWhileANewFragmentIsBeingWritten() {
+        keep(3);
+        LedgerWriter writer = create();
+        stallNewFragment(writer);
+
+        appendAcrossBreak(writer, 0, 0, 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "8, 0", "8, 2", "29, 2"})
+    void waitsForMembersThatReturnWithTheMetadataStore(int secondsBefore, int secondsAfter) {
+        keep(3);
+        LedgerWriter writer = create();
+        beginOutage();
+        CompletableFuture<Long> interrupted = breakConnections(writer, 0, 1);
+        world.runFor(Duration.ofSeconds(secondsBefore).plusMillis(50));
+
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(secondsAfter));
+        world.network().healAll();
+
+        afterReconnecting(interrupted);
+        append(writer, 3);
+    }
+
+    @Test
+    void waitsForMembersThatRestartedDuringAMetadataOutage() {
+        keep(3);
+        LedgerWriter writer = create();
+        beginOutage();
+        List<SimNode> restarted =
+                List.of(member(writer, 0).node(), member(writer, 1).node());
+        restarted.forEach(SimNode::kill);
+        CompletableFuture<Long> interrupted = writer.append(ENTRY);
+        restarted.forEach(SimNode::restart);
+        world.runFor(Duration.ofSeconds(5));
+
+        world.metadata().outage(false);
+
+        afterReconnecting(interrupted);
+    }
+
+    /** The writer is not waiting when the outage ends, but its new connections need a lookup then (R65b). */
+    @Test
+    void waitsForMembersThatReachTheMetadataStoreLaterThanTheWriter() {
+        List<ClusterBookie> bookies = keep(3);
+        LedgerWriter writer = create();
+        beginOutage();
+        appendAcrossBreak(writer, 0, 0, 1, 2);
+        bookies.forEach(bookie -> world.network().cutBoth(bookie.node().name(), SimWorld.METADATA));
+        world.metadata().outage(false);
+        world.runFor(PROMPTLY);
+
+        CompletableFuture<Long> delayed = writer.append(ENTRY);
+        world.runFor(Duration.ofSeconds(6));
+        world.network().healAll();
+
+        afterReconnecting(delayed);
+    }
+
+    @Test
+    void waitsForStayingMembersAfterAnOverdueChangeHasSucceeded() {
+        keep(4);
+        LedgerWriter writer = create();
+        member(writer, 0).node().kill();
+        node.metaStore().stall(Duration.ofSeconds(2));
+        world.await(writer.append(ENTRY));
+        CompletableFuture<Long> interrupted = breakConnections(writer, 1, 2);
+        world.runFor(Duration.ofSeconds(8));
+
+        world.network().healAll();
+
+        afterReconnecting(interrupted);
+    }
+
+    @Test
+    void returnsToFormerMembersIfTheirReplacementsDiedDuringAMetadataOutage() {
+        List<ClusterBookie> bookies = keep(5);
+        LedgerWriter writer = create();
+        beginOutage();
+        bookies.stream()
+                .filter(bookie -> !ensemble(writer).contains(bookie.id()))
+                .forEach(spare -> spare.node().kill());
+        CompletableFuture<Long> interrupted = breakConnections(writer, 0, 1);
+        world.runFor(PROMPTLY);
+
+        world.metadata().outage(false);
+        world.network().healAll();
+
+        afterReconnecting(interrupted);
+    }
+
+    @Test
+    void replacesANeededMemberAsSoonAsAMetadataOutageEnds() {
+        keep(4);
+        LedgerWriter writer = create();
+        beginOutage();
+        CompletableFuture<Long> interrupted = breakConnections(writer, 0, 1);
+        world.runFor(PROMPTLY);
+
+        world.metadata().outage(false);
+
+        promptly(interrupted);
+    }
+
+    @Test
+    void failsALedgerWhoseMembersStayDownAfterAMetadataOutage() {
+        keep(3);
+        LedgerWriter writer = create();
+        beginOutage();
+        member(writer, 0).node().kill();
+        member(writer, 1).node().kill();
+        CompletableFuture<Long> stalled = writer.append(ENTRY);
+        world.runFor(PROMPTLY);
+
+        world.metadata().outage(false);
+
+        assertThat(world.runUntil(stalled::isDone, Duration.ofSeconds(16))).isTrue();
+        assertThatThrownBy(() -> world.await(stalled)).isInstanceOf(LedgerException.NotEnoughBookies.class);
+    }
+
+    @Test
     void failsALedgerWhoseMembersStayDownDuringAMetadataOutage() {
         keep(3);
         LedgerWriter writer = create();
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         member(writer, 0).node().kill();
         member(writer, 1).node().kill();
         CompletableFuture<Long> stalled = writer.append(ENTRY);
@@ -256,8 +363,7 @@ class BookieFailoverTest {
         LedgerWriter writer =
                 world.await(impatient.create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
         append(writer, 1);
-        world.metadata().outage(true);
-        world.runFor(world.metadata().sessionTimeout());
+        beginOutage();
         member(writer, 0).node().pause(Duration.ofMillis(1500));
         append(writer, 10);
         assertThat(world.await(writer.decisions())).contains("postponed");
@@ -360,6 +466,32 @@ class BookieFailoverTest {
         append(writer, 3);
 
         assertThat(promptly(delivered)).containsExactly(ENTRY);
+    }
+
+    /** Starts a metadata outage, and waits until every process has noticed it. */
+    private void beginOutage() {
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout());
+    }
+
+    /** Makes the writer start a new fragment on the same bookies, and holds back the response to that write. */
+    private void stallNewFragment(LedgerWriter writer) {
+        ClusterBookie restarted = member(writer, 2);
+        stop(restarted);
+        append(writer, 2);
+        restart(restarted);
+        node.metaStore().stall(HANG);
+        // The restarted bookie lacks entries, so the writer begins a new fragment.
+        for (int i = 0; i < 200 && !world.await(writer.decisions()).contains("change from entry"); i++) {
+            append(writer, 1);
+        }
+        assertThat(world.await(writer.decisions())).contains("change from entry");
+    }
+
+    /** Expects success within a connection's timeout and its longest backoff. */
+    private void afterReconnecting(CompletableFuture<Long> append) {
+        assertThat(world.runUntil(append::isDone, Duration.ofSeconds(8))).isTrue();
+        world.await(append);
     }
 
     /** Appends four entries. The connections to {@code slots} break while the first one is in flight. */
