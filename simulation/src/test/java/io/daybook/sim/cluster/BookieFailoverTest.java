@@ -19,14 +19,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A ledger client and real bookies that hang, restart or are blamed wrongly. All durations are simulated time. */
-@Tag("soak")
 class BookieFailoverTest {
     private static final byte[] ENTRY = {1};
     private static final Duration HANG = Duration.ofMinutes(1);

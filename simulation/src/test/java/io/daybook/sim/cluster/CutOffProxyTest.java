@@ -29,13 +29,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two proxies and real bookies. The first proxy owns a stream and loses the bookies. All durations are simulated time. */
-@Tag("soak")
 class CutOffProxyTest {
     private static final Caller CALLER = Caller.unrestricted("client");
     private static final Duration FAILOVER = Duration.ofSeconds(20);
