@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 final class UnsupportedDefaultsTest {
     /**
-     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last nine are
+     * The methods that the proxy client does not implement (see docs/proxy-client.md). All but the first two are
      * internal.
      */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
@@ -39,6 +39,8 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.topics",
             "ProxyNamespace.reachesBookies",
             "ProxyNamespace.setCutOff",
+            "ProxyStream.cursorEpoch",
+            "ProxyStream.takeOverCursor",
             "ProxyStream.moveCursor",
             "ProxyStream.resumeCursor");
 

@@ -83,6 +83,16 @@ record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogS
     }
 
     @Override
+    public CompletableFuture<Long> cursorEpoch(String cursor) {
+        return delegate.cursorEpoch(cursor);
+    }
+
+    @Override
+    public CompletableFuture<StreamCursor> takeOverCursor(String cursor, CursorOptions options, long expectedEpoch) {
+        return delegate.takeOverCursor(cursor, options, expectedEpoch);
+    }
+
+    @Override
     public CompletableFuture<CursorInfo> moveCursor(String cursor, long offset, boolean reset, boolean takeOver) {
         return delegate.moveCursor(cursor, offset, reset, takeOver);
     }

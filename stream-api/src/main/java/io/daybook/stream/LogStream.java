@@ -124,6 +124,27 @@ public interface LogStream {
     }
 
     /**
+     * Returns the current {@linkplain StreamCursor#leaseEpoch lease epoch} of a cursor, or 0 if it does not exist.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Long> cursorEpoch(String cursor) {
+        return unsupported("serve a proxy");
+    }
+
+    /**
+     * Takes a cursor over for the client of a proxy, provided that its {@link #cursorEpoch} is {@code expectedEpoch}.
+     * Fails with CursorFenced otherwise, so a delayed request cannot fence a later holder.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<StreamCursor> takeOverCursor(String cursor, CursorOptions options, long expectedEpoch) {
+        return unsupported("serve a proxy");
+    }
+
+    /**
      * Moves a cursor for the client of a proxy without holding it, and creates it if it does not exist. The caller must
      * have checked that the stream has reached {@code offset}. Fails with Invalid if the cursor would move back without
      * {@code reset}, and with CursorFenced if it has a live holder and {@code takeOver} is false.

@@ -16,7 +16,6 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.time.Duration;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -34,12 +33,23 @@ final class CursorAcquisition {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
     static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
+    /** The condition under which the cursor is acquired. */
+    sealed interface Mode {}
+
+    /** Acquires the cursor at any lease epoch. The options say whether to wait for its holder. */
+    record Open() implements Mode {}
+
+    /** Acquires the cursor immediately if it still has this lease epoch, which then stays unchanged. */
+    record Resume(long epoch) implements Mode {}
+
+    /** Acquires the cursor immediately if it still has this lease epoch, and raises the epoch. */
+    record TakeOver(long expectedEpoch) implements Mode {}
+
     private final CursorNodes nodes;
     private final StreamId stream;
     private final StreamName name;
     private final CursorOptions options;
     private final String holder;
-    private final OptionalLong resumedEpoch;
     private final Supplier<CompletableFuture<Long>> startOffset;
     private final ConfirmedTail tail;
     private final LeaseExpiry expiry;
@@ -49,6 +59,7 @@ final class CursorAcquisition {
     /** The value of the last write, which may have been applied even if it failed. */
     private @Nullable CursorRecord lastWrite;
 
+    private Mode mode;
     private boolean waitLogged;
 
     /**
@@ -56,8 +67,6 @@ final class CursorAcquisition {
      *
      * @param holder the holder name to store, which must be unique to this acquisition. After a lost response, only
      *     this name distinguishes the acquisition's write from that of another consumer in the same process.
-     * @param resumedEpoch if present, the cursor is acquired only if it still has this lease epoch, which then stays
-     *     unchanged
      * @param startOffset finds the offset of a new cursor; not called if the cursor exists
      */
     CursorAcquisition(
@@ -66,7 +75,7 @@ final class CursorAcquisition {
             StreamName name,
             CursorOptions options,
             String holder,
-            OptionalLong resumedEpoch,
+            Mode mode,
             Supplier<CompletableFuture<Long>> startOffset,
             ConfirmedTail tail,
             Loop loop) {
@@ -77,7 +86,7 @@ final class CursorAcquisition {
         this.name = name;
         this.options = options;
         this.holder = holder;
-        this.resumedEpoch = resumedEpoch;
+        this.mode = mode;
         this.startOffset = startOffset;
         this.loop = loop;
         this.result = loop.promise();
@@ -126,13 +135,21 @@ final class CursorAcquisition {
             if (result.isDone()) {
                 return loop.completed(null);
             }
+            if (mode instanceof TakeOver takeOver && takeOver.expectedEpoch() != epochOf(found)) {
+                return loop.failed(new StreamException.CursorFenced(
+                        "cannot take over cursor '%s': its lease epoch is %d, not %d; retry with the current epoch"
+                                .formatted(name, epochOf(found), takeOver.expectedEpoch())));
+            }
             if (found == null) {
-                return resumedEpoch.isPresent()
+                return mode instanceof Resume
                         ? loop.failed(HeldCursor.deleted(name))
                         : create().thenCompose(created -> attempt());
             }
-            if (resumedEpoch.isPresent()) {
-                boolean sameEpoch = found.value().getLeaseEpoch() == resumedEpoch.getAsLong();
+            if (mode instanceof TakeOver) {
+                return claim(found);
+            }
+            if (mode instanceof Resume resume) {
+                boolean sameEpoch = found.value().getLeaseEpoch() == resume.epoch();
                 return sameEpoch ? claim(found) : loop.failed(HeldCursor.fenced(name, found.value()));
             }
             boolean free = found.value().getHolder().isEmpty() || options.takeOver() || expiry.observe(found);
@@ -151,8 +168,20 @@ final class CursorAcquisition {
 
     /** Creates the cursor without a holder, so it does not matter which process wins a race to create it. */
     private Promise<Void> create() {
-        return loop.<Long>adopt(startOffset.get())
-                .thenCompose(offset -> nodes.create(stream, name, firstRecord(offset, options.kept(), loop), loop));
+        return loop.<Long>adopt(startOffset.get()).thenCompose(offset -> {
+            CursorRecord first = firstRecord(offset, options.kept(), loop);
+            return nodes.create(stream, name, first, loop).thenRun(() -> {
+                if (mode instanceof TakeOver) {
+                    // The takeover expected no cursor, and must not be refused because of the one that it has created.
+                    mode = new TakeOver(first.getLeaseEpoch());
+                }
+            });
+        });
+    }
+
+    /** Returns the lease epoch of a cursor, or 0 if it does not exist. */
+    static long epochOf(CursorNodes.@Nullable Stored found) {
+        return found == null ? 0 : found.value().getLeaseEpoch();
     }
 
     /** Returns the content of a new cursor. */
@@ -169,7 +198,7 @@ final class CursorAcquisition {
 
     private Promise<Void> claim(CursorNodes.Stored found) {
         CursorRecord next = found.value().toBuilder()
-                .setLeaseEpoch(resumedEpoch.orElse(found.value().getLeaseEpoch() + 1))
+                .setLeaseEpoch(mode instanceof Resume resume ? resume.epoch() : epochOf(found) + 1)
                 .setHolder(holder)
                 .setLeaseMs(options.lease().toMillis())
                 .setKept(options.kept())
@@ -187,7 +216,7 @@ final class CursorAcquisition {
         if (result.complete(cursor)) {
             return;
         }
-        if (resumedEpoch.isPresent()) {
+        if (mode instanceof Resume) {
             // The consumer may have resumed elsewhere, and has then just lost the cursor to this request.
             cursor.releaseUnlessResumed();
         } else {

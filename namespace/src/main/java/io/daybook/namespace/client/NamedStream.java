@@ -160,15 +160,28 @@ record NamedStream(
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
         Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
         return lifecycle.call(
-                result -> acquireCursor(cursor, options, OptionalLong.empty(), result), StreamCursor::close);
+                result -> acquireCursor(cursor, options, new CursorAcquisition.Open(), result), StreamCursor::close);
     }
 
     @Override
     public CompletableFuture<StreamCursor> resumeCursor(String cursor, CursorOptions options, long leaseEpoch) {
         Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
         return lifecycle.call(
-                result -> acquireCursor(cursor, options, OptionalLong.of(leaseEpoch), result),
+                result -> acquireCursor(cursor, options, new CursorAcquisition.Resume(leaseEpoch), result),
                 StreamCursor::releaseUnlessResumed);
+    }
+
+    @Override
+    public CompletableFuture<Long> cursorEpoch(String cursor) {
+        return lifecycle.call(
+                () -> readCursor(StreamName.ofCursor(cursor), loop()).thenApply(CursorAcquisition::epochOf));
+    }
+
+    @Override
+    public CompletableFuture<StreamCursor> takeOverCursor(String cursor, CursorOptions options, long expectedEpoch) {
+        return lifecycle.call(
+                result -> acquireCursor(cursor, options, new CursorAcquisition.TakeOver(expectedEpoch), result),
+                StreamCursor::close);
     }
 
     @Override
@@ -379,21 +392,21 @@ record NamedStream(
     /**
      * Acquires a cursor. Must be called on the main loop.
      *
-     * @param resumedEpoch if present, the lease epoch that the cursor must still have
+     * @param mode the condition under which the cursor is acquired
      * @param call the application's future; the acquisition stops if that future is cancelled or times out
      */
     CompletableFuture<StreamCursor> acquireCursor(
-            String cursor, CursorOptions options, OptionalLong resumedEpoch, CompletableFuture<?> call) {
+            String cursor, CursorOptions options, CursorAcquisition.Mode mode, CompletableFuture<?> call) {
         StreamName cursorName = StreamName.ofCursor(cursor);
         String holder = components.instances().newHolderId();
         Loop streamLoop = streamLoop();
         return directory()
                 .metadata(id)
                 .thenCompose(metadata -> Async.on(streamLoop, () -> {
-                    if (resumedEpoch.isEmpty()) {
-                        ContestedName.checkConfirmed(metadata);
-                    } else {
+                    if (mode instanceof CursorAcquisition.Resume) {
                         ContestedName.check(metadata);
+                    } else {
+                        ContestedName.checkConfirmed(metadata);
                     }
                     Supplier<CompletableFuture<Long>> start =
                             () -> options.start().kind() == StartPosition.Kind.HEAD
@@ -407,7 +420,7 @@ record NamedStream(
                                     cursorName,
                                     options,
                                     holder,
-                                    resumedEpoch,
+                                    mode,
                                     start,
                                     new ConfirmedTail(components.readers(), id, streamLoop),
                                     streamLoop)

@@ -221,7 +221,7 @@ final class StoredNamespace extends ResolvingNamespace {
         Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
         return withStream(
                 name,
-                (stream, call) -> stream.acquireCursor(cursor, options, OptionalLong.empty(), call),
+                (stream, call) -> stream.acquireCursor(cursor, options, new CursorAcquisition.Open(), call),
                 StreamCursor::close);
     }
 

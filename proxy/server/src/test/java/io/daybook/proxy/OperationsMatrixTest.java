@@ -18,6 +18,7 @@ import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
+import io.daybook.proxy.proto.CursorEpochRequest;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorsGrpc;
 import io.daybook.proxy.proto.DataGrpc;
@@ -186,6 +187,10 @@ class OperationsMatrixTest {
         row(CursorsGrpc.getListMethod(), Permission.CURSOR, stream);
         row(CursorsGrpc.getDeleteMethod(), Permission.CURSOR, cursor);
         row(CursorsGrpc.getHoldMethod(), Permission.CURSOR, cursor);
+        row(
+                CursorsGrpc.getEpochMethod(),
+                Permission.CURSOR,
+                CursorEpochRequest.newBuilder().setStream(STREAM).setCursor("c").build());
         row(ProxiesGrpc.getListMethod(), null, ListProxiesRequest.getDefaultInstance());
         row(ProxiesGrpc.getPingMethod(), null, PingRequest.getDefaultInstance());
         rowEverywhere(ProxiesGrpc.getOwnedMethod(), Permission.DESCRIBE, OwnedRequest.getDefaultInstance());

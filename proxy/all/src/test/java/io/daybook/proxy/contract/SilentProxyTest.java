@@ -21,6 +21,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client leaves a proxy that hangs, and no request fails because of that. */
 @Tag("process")
@@ -75,6 +77,28 @@ class SilentProxyTest {
             assertThat(await(writer.append(LogRecord.of("c"))).firstOffset()).isEqualTo(2);
             assertThat(ClientContract.texts(await(reader.next()))).containsExactly("c");
             watch.close();
+        }
+    }
+
+    /** Two requests name the cursor: the query of its epoch, and then the takeover. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void movesCursorTakeover(int frozenRequest) throws Exception {
+        try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
+                Daybook daybook = connect(relay.address(), ClientKind.proxyUrl())) {
+            LogStream stream = await(daybook.async().create(name));
+            AtomicInteger requests = new AtomicInteger();
+            relay.freezeAt(data -> data.contains("billing") && requests.incrementAndGet() == frozenRequest);
+
+            StreamCursor cursor = await(stream.openCursor("billing", CursorOptions.DEFAULT.withTakeOver(true)));
+
+            assertThat(requests).hasValue(frozenRequest);
+            assertThat(relay.closedByClient())
+                    .as("keepalive has closed no connection")
+                    .isZero();
+            relay.thaw();
+            await(cursor.commit(0));
+            await(cursor.release());
         }
     }
 

@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +13,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** Forwards connections to a proxy. To a client, {@link #cut} and {@link #restore} look like a crash and a restart. {@link #freeze} looks like a hang. */
 final class TcpRelay implements AutoCloseable {
@@ -23,6 +25,7 @@ final class TcpRelay implements AutoCloseable {
     private List<Integer> targetPorts;
     private int forwarded;
     private boolean down;
+    private volatile Predicate<String> freezeTrigger = data -> false;
     private volatile CompletableFuture<Void> requestsFlow = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> responsesFlow = CompletableFuture.completedFuture(null);
 
@@ -53,6 +56,18 @@ final class TcpRelay implements AutoCloseable {
     void freeze() {
         requestsFlow = new CompletableFuture<>();
         freezeResponses();
+    }
+
+    /** Freezes before forwarding data of a client that matches {@code trigger}. */
+    void freezeAt(Predicate<String> trigger) {
+        freezeTrigger = trigger;
+    }
+
+    private CompletableFuture<Void> admitRequest(byte[] chunk) {
+        if (freezeTrigger.test(new String(chunk, StandardCharsets.ISO_8859_1))) {
+            freeze();
+        }
+        return requestsFlow;
     }
 
     void freezeResponses() {
@@ -92,11 +107,11 @@ final class TcpRelay implements AutoCloseable {
         }
         Socket proxy = new Socket(InetAddress.getLoopbackAddress(), targetPorts.get(forwarded++ % targetPorts.size()));
         sockets.addAll(List.of(client, proxy));
-        copy(client, proxy, () -> requestsFlow, closedByClient::incrementAndGet);
-        copy(proxy, client, () -> responsesFlow, () -> {});
+        copy(client, proxy, this::admitRequest, closedByClient::incrementAndGet);
+        copy(proxy, client, chunk -> responsesFlow, () -> {});
     }
 
-    private static void copy(Socket from, Socket to, Supplier<CompletableFuture<Void>> flow, Runnable onEnd) {
+    private static void copy(Socket from, Socket to, Function<byte[], CompletableFuture<Void>> flow, Runnable onEnd) {
         // Reading continues while the relay is frozen. An empty chunk marks the end.
         BlockingQueue<byte[]> chunks = new LinkedBlockingQueue<>();
         run(() -> {
@@ -114,7 +129,7 @@ final class TcpRelay implements AutoCloseable {
             try (to) {
                 to.setTcpNoDelay(true);
                 for (byte[] chunk = chunks.take(); chunk.length > 0; chunk = chunks.take()) {
-                    flow.get().join();
+                    flow.apply(chunk).join();
                     to.getOutputStream().write(chunk);
                 }
             }

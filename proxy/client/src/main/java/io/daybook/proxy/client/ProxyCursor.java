@@ -3,6 +3,8 @@ package io.daybook.proxy.client;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
+import io.daybook.proxy.proto.CursorEpochRequest;
+import io.daybook.proxy.proto.CursorEpochResponse;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.wire.Failures;
@@ -31,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A session ends when its token expires, and a waiting consumer could then acquire the cursor. To prevent this, the
  * client starts a new session as soon as the token is renewed, before the old session ends. For the same reason, the session
  * at a silent proxy stays open until another proxy has resumed the cursor.
+ *
+ * <p>A takeover is conditional on the lease epoch, which each session queries first. The request of an abandoned session
+ * therefore cannot fence a later holder.
  *
  * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All other state is confined to
  * the loop.
@@ -195,7 +200,19 @@ final class ProxyCursor implements StreamCursor {
             request.setTakeOver(options.takeOver()).setStart(Messages.of(options.start()));
         }
         session = new Session(pool.preferredProxy());
-        session.requests.onNext(request.build());
+        if (request.getTakeOver()) {
+            session.proxy
+                    .cursors()
+                    .epoch(
+                            CursorEpochRequest.newBuilder()
+                                    .setStream(request.getStream())
+                                    .setId(request.getId())
+                                    .setCursor(name)
+                                    .build(),
+                            new EpochQuery(session, request));
+        } else {
+            session.requests.onNext(request.build());
+        }
     }
 
     private void onAcquired(CursorResponse response) {
@@ -274,7 +291,7 @@ final class ProxyCursor implements StreamCursor {
         if (silent.holds && leaseEpoch == NO_EPOCH) {
             return;
         }
-        if (!opened.isDone() && options.takeOver()) {
+        if (!opened.isDone() && silent.unconditionalTakeover) {
             // A paused proxy could apply its copy of the request later, and so fence this client.
             return;
         }
@@ -376,7 +393,9 @@ final class ProxyCursor implements StreamCursor {
                 && reason.outcome() == Outcome.UNKNOWN) {
             retries.reset();
         }
-        if ((renamed || RetrySchedule.isTransient(reason)) && !retries.hasTimedOut()) {
+        // Another consumer, or an abandoned session of this client, has acquired the cursor since the query.
+        boolean epochChanged = options.takeOver() && reason instanceof StreamException.CursorFenced;
+        if ((renamed || epochChanged || RetrySchedule.isTransient(reason)) && !retries.hasTimedOut()) {
             reconnect = retries.retryLater(reason, this::connect);
         } else {
             end(reason);
@@ -437,6 +456,47 @@ final class ProxyCursor implements StreamCursor {
                 "cursor '%s' was lost with its connection to a proxy (%s); take it again".formatted(name, reason));
     }
 
+    /**
+     * Receives the lease epoch, and then sends the takeover. The query uses the connection of the session, because its
+     * response also shows whether that proxy checks the epoch.
+     */
+    private final class EpochQuery implements StreamObserver<CursorEpochResponse> {
+        private final Session waiting;
+        private final CursorRequest.Builder takeover;
+
+        EpochQuery(Session waiting, CursorRequest.Builder takeover) {
+            this.waiting = waiting;
+            this.takeover = takeover;
+        }
+
+        @Override
+        public void onNext(CursorEpochResponse response) {
+            takeover.setExpectedEpoch(response.getLeaseEpoch());
+        }
+
+        @Override
+        public void onCompleted() {
+            sendTakeover();
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            if (Failures.from(thrown) instanceof StreamException.Unsupported) {
+                sendTakeover();
+            } else if (session == waiting) {
+                waiting.cancel();
+                waiting.onError(thrown);
+            }
+        }
+
+        private void sendTakeover() {
+            if (session == waiting) {
+                waiting.unconditionalTakeover = !takeover.hasExpectedEpoch();
+                waiting.requests.onNext(takeover.build());
+            }
+        }
+    }
+
     private final class Session implements StreamObserver<CursorResponse>, SilenceDetector.Call {
         private final ProxyConnection proxy;
         private final String requestedName = stream.name();
@@ -445,6 +505,7 @@ final class ProxyCursor implements StreamCursor {
         private final StreamObserver<CursorRequest> requests;
         private boolean holds;
         private boolean releaseSent;
+        private boolean unconditionalTakeover;
 
         Session(ProxyConnection proxy) {
             this.proxy = proxy;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
+import io.daybook.proxy.proto.CursorEpochRequest;
+import io.daybook.proxy.proto.CursorEpochResponse;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.proto.CursorsGrpc;
@@ -19,8 +21,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -34,9 +38,32 @@ class ProxyCursorTest {
     private final List<CursorRequest> requests = new CopyOnWriteArrayList<>();
     private final AtomicBoolean failNextRequest = new AtomicBoolean();
     private final Map<Integer, StreamException> failuresByRequest = new ConcurrentHashMap<>();
+
+    /** The results of the next epoch queries. Without one, the proxy does not implement the call. */
+    private final Queue<CompletableFuture<Long>> epochs = new ConcurrentLinkedQueue<>();
+
     private volatile long leaseEpoch;
 
     private final CursorsGrpc.CursorsImplBase service = new CursorsGrpc.CursorsImplBase() {
+        @Override
+        public void epoch(CursorEpochRequest request, StreamObserver<CursorEpochResponse> client) {
+            CompletableFuture<Long> result = epochs.poll();
+            if (result == null) {
+                super.epoch(request, client);
+                return;
+            }
+            result.whenComplete((epoch, failure) -> {
+                if (failure == null) {
+                    client.onNext(CursorEpochResponse.newBuilder()
+                            .setLeaseEpoch(epoch)
+                            .build());
+                    client.onCompleted();
+                } else {
+                    client.onError(Failures.of(failure));
+                }
+            });
+        }
+
         @Override
         public StreamObserver<CursorRequest> hold(StreamObserver<CursorResponse> client) {
             return new StreamObserver<>() {
@@ -84,6 +111,25 @@ class ProxyCursorTest {
 
         assertThat(open(CursorOptions.DEFAULT).offset()).isZero();
         assertThat(requests).hasSize(2);
+    }
+
+    @Test
+    void repeatsRefusedTakeoverWithFreshEpoch() {
+        epochs.add(CompletableFuture.completedFuture(4L));
+        epochs.add(CompletableFuture.failedFuture(STOPPING));
+        epochs.add(CompletableFuture.completedFuture(5L));
+        failuresByRequest.put(1, new StreamException.CursorFenced("another epoch"));
+
+        open(CursorOptions.DEFAULT.withTakeOver(true));
+
+        assertThat(requests).extracting(CursorRequest::getExpectedEpoch).containsExactly(4L, 5L);
+    }
+
+    @Test
+    void takesOverUnconditionallyIfProxyHasNoEpochQuery() {
+        open(CursorOptions.DEFAULT.withTakeOver(true));
+
+        assertThat(requests).singleElement().matches(request -> request.getTakeOver() && !request.hasExpectedEpoch());
     }
 
     @Test

@@ -1,6 +1,8 @@
 package io.daybook.proxy.grpc;
 
 import io.daybook.proxy.proto.Cursor;
+import io.daybook.proxy.proto.CursorEpochRequest;
+import io.daybook.proxy.proto.CursorEpochResponse;
 import io.daybook.proxy.proto.CursorList;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
@@ -76,6 +78,15 @@ final class CursorService extends CursorsGrpc.CursorsImplBase {
                 client,
                 (service, caller) -> service.cursors().delete(caller, stream, request.getCursor(), version),
                 deleted -> DeleteCursorResponse.newBuilder().setDeleted(deleted).build());
+    }
+
+    @Override
+    public void epoch(CursorEpochRequest request, StreamObserver<CursorEpochResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) -> service.cursors().epoch(caller, stream, request.getCursor()),
+                epoch -> CursorEpochResponse.newBuilder().setLeaseEpoch(epoch).build());
     }
 
     @Override

@@ -67,12 +67,20 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         CursorOptions options = Requests.cursorOptions(request);
         long epoch = request.getResumeEpoch();
+        if (request.hasExpectedEpoch() && (!request.getTakeOver() || epoch != 0)) {
+            throw new StreamException.Invalid(
+                    "expected_epoch applies only to a takeover; set take_over, and leave resume_epoch unset");
+        }
         resumeUnused = epoch != 0;
-        return CallResults.start(
-                        call,
-                        (service, caller) -> epoch == 0
-                                ? service.cursors().hold(caller, stream, request.getCursor(), options)
-                                : service.cursors().resume(caller, stream, request.getCursor(), options, epoch))
+        return CallResults.start(call, (service, caller) -> {
+                    if (request.hasExpectedEpoch()) {
+                        return service.cursors()
+                                .takeOver(caller, stream, request.getCursor(), options, request.getExpectedEpoch());
+                    }
+                    return epoch == 0
+                            ? service.cursors().hold(caller, stream, request.getCursor(), options)
+                            : service.cursors().resume(caller, stream, request.getCursor(), options, epoch);
+                })
                 .thenApplyAsync(this::onAcquired, call.loop());
     }
 

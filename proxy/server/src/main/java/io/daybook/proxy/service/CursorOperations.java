@@ -82,6 +82,30 @@ public final class CursorOperations {
                                 acquire(found, cursor, options, cleanup).thenApply(held -> checked(held, found))));
     }
 
+    /** Returns the lease epoch of a cursor, or 0 if it does not exist. */
+    public CompletableFuture<Long> epoch(Caller caller, StreamRef stream, String cursor) {
+        return dispatcher.run(
+                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> found.cursorEpoch(cursor)));
+    }
+
+    /**
+     * Takes a cursor over, and creates it if it does not exist. Fails with CursorFenced unless its {@link #epoch} is
+     * {@code expectedEpoch}. The adapter releases the cursor.
+     */
+    public CompletableFuture<StreamCursor> takeOver(
+            Caller caller, StreamRef stream, String cursor, CursorOptions options, long expectedEpoch) {
+        return dispatcher.run(
+                caller,
+                Action.CURSOR,
+                stream,
+                cleanup -> open(stream)
+                        .thenCompose(found -> releaseIfAbandoned(
+                                        found.takeOverCursor(cursor, options, expectedEpoch),
+                                        cleanup,
+                                        StreamCursor::close)
+                                .thenApply(held -> checked(held, found))));
+    }
+
     /**
      * Acquires a cursor again after its session was interrupted. Fails with CursorFenced if another consumer has
      * acquired it since. The adapter releases the cursor.

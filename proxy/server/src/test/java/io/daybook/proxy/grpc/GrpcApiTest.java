@@ -23,6 +23,7 @@ import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
 import io.daybook.proxy.proto.Cursor;
+import io.daybook.proxy.proto.CursorEpochRequest;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.CursorResponse;
 import io.daybook.proxy.proto.CursorsGrpc;
@@ -589,6 +590,51 @@ class GrpcApiTest {
                         .end())
                 .isEqualTo(Status.Code.FAILED_PRECONDITION);
         second.call.cancel("done", null);
+    }
+
+    @Test
+    void refusesLateCopiesOfConditionalTakeovers() throws Exception {
+        create("late");
+        assertThat(cursorEpoch("late")).isZero();
+        Received<CursorRequest, CursorResponse> first = hold("late", takeOverAt(0));
+        long epoch = first.next().getLeaseEpoch();
+        assertThat(cursorEpoch("late")).isEqualTo(epoch);
+        Received<CursorRequest, CursorResponse> second = hold("late", takeOverAt(epoch));
+        second.next();
+        assertThat(first.end()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+
+        for (long outdated : new long[] {0, epoch}) {
+            Received<CursorRequest, CursorResponse> late = hold("late", takeOverAt(outdated));
+            late.call.onCompleted();
+            assertThat(late.end()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+            assertThat(late.failure).isInstanceOf(StreamException.CursorFenced.class);
+        }
+
+        second.call.onCompleted();
+        assertThat(second.end()).isEqualTo(Status.Code.OK);
+    }
+
+    @Test
+    void createsNoCursorForRefusedTakeover() throws Exception {
+        create("no-cursor");
+
+        assertThat(hold("no-cursor", takeOverAt(7)).end()).isEqualTo(Status.Code.FAILED_PRECONDITION);
+        assertThat(hold("no-cursor", takeOverAt(0).setTakeOver(false)).end()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(hold("no-cursor", takeOverAt(0).setResumeEpoch(7)).end()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(cursorEpoch("no-cursor")).isZero();
+    }
+
+    private static CursorRequest.Builder takeOverAt(long epoch) {
+        return CursorRequest.newBuilder().setTakeOver(true).setExpectedEpoch(epoch);
+    }
+
+    private static long cursorEpoch(String stream) {
+        return CursorsGrpc.newBlockingStub(channel)
+                .epoch(CursorEpochRequest.newBuilder()
+                        .setStream(stream)
+                        .setCursor("c")
+                        .build())
+                .getLeaseEpoch();
     }
 
     // ---- standard services and shutdown
