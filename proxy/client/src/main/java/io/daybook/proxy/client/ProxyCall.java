@@ -34,6 +34,10 @@ import org.jspecify.annotations.Nullable;
 final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private static final String FAILURE_TRAILER = "daybook-failure-bin";
 
+    /** Marks a failure that the client has encoded itself. It is never sent. */
+    private static final Metadata.Key<String> LOCAL_TRAILER =
+            Metadata.Key.of("daybook-local", Metadata.ASCII_STRING_MARSHALLER);
+
     /** How gRPC begins the description of a plain HTTP response. The headers and the body follow. */
     private static final Pattern HTTP_RESPONSE = Pattern.compile("HTTP status code (\\d+)");
 
@@ -172,11 +176,17 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
                         .formatted(address, reason);
     }
 
+    /** Returns whether a call ended without a status from the proxy, for example because its connection was cut. */
+    static boolean isTransportFailure(Throwable thrown) {
+        Metadata trailers = Status.trailersFromThrowable(thrown);
+        return trailers != null && trailers.containsKey(LOCAL_TRAILER);
+    }
+
     private static void fail(Listener<?> listener, StreamException failure) {
         StatusRuntimeException encoded = Failures.of(failure);
-        listener.onClose(
-                encoded.getStatus().withCause(failure.getCause()),
-                Objects.requireNonNullElseGet(encoded.getTrailers(), Metadata::new));
+        Metadata trailers = Objects.requireNonNullElseGet(encoded.getTrailers(), Metadata::new);
+        trailers.put(LOCAL_TRAILER, "true");
+        listener.onClose(encoded.getStatus().withCause(failure.getCause()), trailers);
     }
 
     @Override

@@ -48,7 +48,7 @@ final class ProxyReader implements StreamReader {
 
     private static final int NARROW_PAGE_BYTES_MAX = 64 << 10;
 
-    /** A session that stays open this long resets the retry timeout, even if it has delivered no records. */
+    /** An idle session that is cut after this time counts as a success, even if no heartbeat has arrived. */
     private static final long STABLE_SESSION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final ProxyPool pool;
@@ -85,6 +85,11 @@ final class ProxyReader implements StreamReader {
 
     /** Whether the last failure was not reported. The next one is, or an application that polls rarely would never see any. */
     private boolean failureDropped;
+
+    /** The result of the last {@link #queryTail}, or 0. */
+    private long queriedTail;
+
+    private boolean queryingTail;
 
     private volatile long offset;
 
@@ -236,6 +241,25 @@ final class ProxyReader implements StreamReader {
             proxyDecodes = true;
             connect(proxy);
         }
+    }
+
+    /** Finds out whether the stream is idle, which the first response of a session does not show. */
+    private void queryTail() {
+        if (queryingTail) {
+            return;
+        }
+        queryingTail = true;
+        stream.committedTail().whenComplete((tail, queryFailure) -> {
+            queryingTail = false;
+            if (queryFailure == null) {
+                queriedTail = tail;
+            }
+        });
+    }
+
+    private void onSuccess() {
+        retries.reset();
+        failureDropped = false;
     }
 
     private void onFailure(StreamException reason, boolean renamed, Session failed) {
@@ -410,6 +434,9 @@ final class ProxyReader implements StreamReader {
         private long respondedNanos;
         private long nextOffset;
 
+        /** Whether records or a heartbeat have followed the first response. */
+        private boolean delivered;
+
         Session(ProxyConnection proxy, boolean wide) {
             this.proxy = proxy;
             this.wide = wide;
@@ -453,7 +480,8 @@ final class ProxyReader implements StreamReader {
                 return;
             }
             if (responded) {
-                retries.reset();
+                delivered = true;
+                onSuccess();
             } else {
                 responded = true;
                 respondedNanos = loop.clock().nanos();
@@ -471,8 +499,15 @@ final class ProxyReader implements StreamReader {
                 return;
             }
             session = null;
-            if (responded && loop.clock().nanos() - respondedNanos >= STABLE_SESSION_NANOS) {
-                retries.reset();
+            if (responded
+                    && !delivered
+                    && ProxyCall.isTransportFailure(thrown)
+                    && loop.clock().nanos() - respondedNanos >= STABLE_SESSION_NANOS) {
+                // A load balancer may close idle connections. That is a failure only if records are due.
+                if (requested == 0 || nextOffset >= queriedTail) {
+                    onSuccess();
+                }
+                queryTail();
             }
             if (!endOfStream) {
                 boolean renamed = stream.followRename(thrown, requestedName);

@@ -133,6 +133,19 @@ final class StreamCalls {
                 });
     }
 
+    /** Returns the tail that readers can reach, without involving the stream's owner. */
+    CompletableFuture<Long> committedTail() {
+        return this.<TailResponse>send((proxy, response) -> proxy.data()
+                        .tail(
+                                TailRequest.newBuilder()
+                                        .setStream(name)
+                                        .setId(id.value())
+                                        .setCommitted(true)
+                                        .build(),
+                                response))
+                .thenApply(TailResponse::getTail);
+    }
+
     CompletableFuture<Long> barrier() {
         return this.<TailResponse>send((proxy, response) -> proxy.data()
                         .tail(

@@ -8,6 +8,8 @@ import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.Record;
+import io.daybook.proxy.proto.TailRequest;
+import io.daybook.proxy.proto.TailResponse;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
@@ -17,6 +19,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Queue;
@@ -28,9 +31,15 @@ import org.junit.jupiter.api.Test;
 
 class ProxyReaderTest {
     private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
+    private final CompletableFuture<StreamObserver<TailResponse>> tailQuery = new CompletableFuture<>();
 
     /** A proxy that first runs the scripted sessions. Every later session delivers one record. */
     private final ScriptedProxy proxy = new ScriptedProxy(new DataGrpc.DataImplBase() {
+        @Override
+        public void tail(TailRequest request, StreamObserver<TailResponse> client) {
+            tailQuery.complete(client);
+        }
+
         @Override
         public void readSession(ReadRequest request, StreamObserver<ReadResponse> client) {
             Consumer<StreamObserver<ReadResponse>> scripted = sessions.poll();
@@ -38,17 +47,27 @@ class ProxyReaderTest {
                 scripted.accept(client);
                 return;
             }
-            client.onNext(ReadResponse.getDefaultInstance());
-            client.onNext(ReadResponse.newBuilder()
-                    .addRecords(Record.getDefaultInstance())
-                    .setNext(1)
-                    .build());
+            sendRecord(client);
         }
     });
 
     @AfterEach
     void close() {
         proxy.close();
+    }
+
+    private void sendTail(long tail) {
+        StreamObserver<TailResponse> client = Awaiting.real(tailQuery);
+        client.onNext(TailResponse.newBuilder().setTail(tail).build());
+        client.onCompleted();
+    }
+
+    private static void sendRecord(StreamObserver<ReadResponse> client) {
+        client.onNext(ReadResponse.getDefaultInstance());
+        client.onNext(ReadResponse.newBuilder()
+                .addRecords(Record.getDefaultInstance())
+                .setNext(1)
+                .build());
     }
 
     private StreamReader open() {
@@ -105,6 +124,73 @@ class ProxyReaderTest {
         assertThatThrownBy(() -> Awaiting.real(polling.next())).isInstanceOf(StreamException.Unauthenticated.class);
     }
 
+    @Test
+    void reportsNoOutdatedFailureOfASecondOutage() {
+        CompletableFuture<Void> rejected = scriptExhaustedRetries(CompletableFuture.completedFuture(null));
+        StreamReader reader = open();
+        awaitDelivery(rejected);
+        CompletableFuture<StreamObserver<ReadResponse>> recovered = new CompletableFuture<>();
+        sessions.add(client -> {
+            sendRecord(client);
+            recovered.complete(client);
+        });
+        Awaiting.real(reader.next());
+
+        CompletableFuture<Void> rejectedAgain = scriptExhaustedRetries(CompletableFuture.completedFuture(null));
+        Awaiting.real(recovered).onError(Status.UNAVAILABLE.asRuntimeException());
+        awaitDelivery(rejectedAgain);
+
+        assertThat(Awaiting.real(reader.next()).size()).isEqualTo(1);
+    }
+
+    @Test
+    void reportsSessionsThatTheProxyKeepsFailingAfterItHasResponded() {
+        CompletableFuture<Records> read = readDuringLateFailures(
+                Failures.of(new StreamException.Unavailable(Outcome.UNKNOWN, "no metadata", null)), () -> {});
+
+        assertThatThrownBy(() -> Awaiting.real(read)).hasMessageContaining("no metadata");
+    }
+
+    @Test
+    void reportsSessionsThatAreAlwaysCutBeforeTheirRecordsArrive() {
+        CompletableFuture<Records> read =
+                readDuringLateFailures(Status.UNAVAILABLE.asRuntimeException(), () -> sendTail(1));
+
+        assertThatThrownBy(() -> Awaiting.real(read)).isInstanceOf(StreamException.Unavailable.class);
+    }
+
+    @Test
+    void keepsFollowingIdleStreamWhoseSessionsAreCut() {
+        CompletableFuture<Records> read =
+                readDuringLateFailures(Status.UNAVAILABLE.asRuntimeException(), () -> sendTail(0));
+
+        assertThat(Awaiting.real(read).size()).isEqualTo(1);
+    }
+
+    /** Starts a read at offset 0. Two sessions respond, and each fails a retry timeout later. */
+    private CompletableFuture<Records> readDuringLateFailures(Throwable failure, Runnable afterFirstFailure) {
+        CompletableFuture<StreamObserver<ReadResponse>> first = scriptPosition();
+        CompletableFuture<Records> read = open().next();
+        CompletableFuture<StreamObserver<ReadResponse>> second = scriptPosition();
+        proxy.advanceClock(ProxyClientConfig.DEFAULT.retryTimeout());
+        Awaiting.real(first).onError(failure);
+        afterFirstFailure.run();
+
+        awaitDelivery(second);
+        proxy.advanceClock(ProxyClientConfig.DEFAULT.retryTimeout());
+        Awaiting.real(second).onError(failure);
+        return read;
+    }
+
+    private CompletableFuture<StreamObserver<ReadResponse>> scriptPosition() {
+        CompletableFuture<StreamObserver<ReadResponse>> responded = new CompletableFuture<>();
+        sessions.add(client -> {
+            client.onNext(ReadResponse.getDefaultInstance());
+            responded.complete(client);
+        });
+        return responded;
+    }
+
     /** Scripts a session that fails after {@code start}, and a retry that is rejected too late for another one. */
     private CompletableFuture<Void> scriptExhaustedRetries(CompletableFuture<?> start) {
         CompletableFuture<Void> rejected = new CompletableFuture<>();
@@ -122,9 +208,9 @@ class ProxyReaderTest {
         return rejected;
     }
 
-    /** The response to another call follows the rejection on the same connection. */
-    private void awaitDelivery(CompletableFuture<Void> rejected) {
-        Awaiting.real(rejected);
+    /** The response to another call follows what was sent on the same connection. */
+    private void awaitDelivery(CompletableFuture<?> sent) {
+        Awaiting.real(sent);
         open().close();
     }
 
