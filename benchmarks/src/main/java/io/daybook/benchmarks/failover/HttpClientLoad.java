@@ -116,7 +116,7 @@ final class HttpClientLoad {
                 return response;
             }
             String problem = "%s %s returned %d: %s".formatted(method, uri, status, response);
-            if (RETRIABLE_STATUSES.contains(status) || response.contains("\"OWNERSHIP_LOST\"")) {
+            if (RETRIABLE_STATUSES.contains(status)) {
                 throw new IOException(problem);
             }
             throw new VerificationException(problem);
