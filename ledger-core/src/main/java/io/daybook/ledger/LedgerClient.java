@@ -7,6 +7,7 @@ import io.daybook.base.metrics.Metrics;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * A connection to a cluster that creates, opens, recovers and deletes ledgers. Obtain one with
@@ -177,6 +178,18 @@ public interface LedgerClient extends AutoCloseable {
     @Internal
     default CompletableFuture<LedgerReader> openKnown(LedgerId ledger, LedgerMetadata known, OpenOptions options) {
         return open(ledger, options);
+    }
+
+    /**
+     * Recovers a ledger as {@link #openAndRecover} does, after a check of its metadata.
+     *
+     * @param check throws a {@link LedgerException} to fail the call without changing the ledger
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<LedgerReader> checkAndRecover(
+            LedgerId ledger, Consumer<LedgerMetadata> check, OpenOptions options) {
+        return metadata(ledger).thenAccept(check).thenCompose(checked -> openAndRecover(ledger, options));
     }
 
     /**

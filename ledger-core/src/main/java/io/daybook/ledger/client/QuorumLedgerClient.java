@@ -215,16 +215,38 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options) {
-        return runOn(loop(ledger, options), (clientLoop, result) -> {
-            withMetadata(ledger, options, clientLoop, result, (found, password) -> {
-                Promise<RecoveryRun.Recovered> recovery = RecoveryRun.start(ledger, found, password, clientLoop);
-                recovery.onComplete(
-                        done -> deliver(
-                                QuorumReader.open(ledger, done.metadata(), password, done.decisions(), clientLoop),
-                                result),
-                        result::completeExceptionally);
-            });
-        });
+        return checkAndRecover(ledger, any -> {}, options);
+    }
+
+    @Override
+    public CompletableFuture<LedgerReader> checkAndRecover(
+            LedgerId ledger, Consumer<LedgerMetadata> check, OpenOptions options) {
+        return runOn(
+                loop(ledger, options),
+                (clientLoop, result) -> readExisting(ledger, clientLoop, result, found -> {
+                    try {
+                        check.accept(found.value());
+                    } catch (LedgerException rejection) {
+                        result.completeExceptionally(rejection);
+                        return;
+                    }
+                    withPassword(
+                            ledger,
+                            found.value(),
+                            options,
+                            result,
+                            password -> RecoveryRun.start(ledger, found, password, clientLoop)
+                                    .onComplete(
+                                            done -> deliver(
+                                                    QuorumReader.open(
+                                                            ledger,
+                                                            done.metadata(),
+                                                            password,
+                                                            done.decisions(),
+                                                            clientLoop),
+                                                    result),
+                                            result::completeExceptionally));
+                }));
     }
 
     @Override
@@ -384,13 +406,21 @@ final class QuorumLedgerClient implements LedgerClient {
             ClientLoop clientLoop,
             Promise<T> result,
             BiConsumer<Versioned<LedgerMetadata>, Password> next) {
-        readExisting(ledger, clientLoop, result, found -> {
-            if (LedgerAccess.permits(found.value(), options)) {
-                next.accept(found, LedgerAccess.password(found.value(), options));
-            } else {
-                result.completeExceptionally(LedgerAccess.unauthorized(ledger));
-            }
-        });
+        readExisting(
+                ledger,
+                clientLoop,
+                result,
+                found ->
+                        withPassword(ledger, found.value(), options, result, password -> next.accept(found, password)));
+    }
+
+    private static void withPassword(
+            LedgerId ledger, LedgerMetadata found, OpenOptions options, Promise<?> result, Consumer<Password> next) {
+        if (LedgerAccess.permits(found, options)) {
+            next.accept(LedgerAccess.password(found, options));
+        } else {
+            result.completeExceptionally(LedgerAccess.unauthorized(ledger));
+        }
     }
 
     /** Passes the ledger's current metadata to {@code next}, or fails {@code result} if it is missing or unreadable. */

@@ -74,6 +74,28 @@ abstract class LedgerClientContract {
     }
 
     @Test
+    void recoversOnlyLedgerThatPassesCheck() {
+        LedgerWriter writer = create();
+        LedgerException rejection = new LedgerException.NoSuchLedger("the ledger belongs to another stream");
+
+        assertThatThrownBy(() -> await(client().checkAndRecover(
+                                writer.ledger(),
+                                found -> {
+                                    throw rejection;
+                                },
+                                OpenOptions.DEFAULT)))
+                .isSameAs(rejection);
+        await(writer.append(payload("a")));
+
+        try (LedgerReader recovered =
+                await(client().checkAndRecover(writer.ledger(), found -> {}, OpenOptions.DEFAULT))) {
+            assertThat(recovered.closed()).isTrue();
+            assertThat(recovered.lastAddConfirmed()).isZero();
+        }
+        writer.abandon();
+    }
+
+    @Test
     void recoversEmptyLedgerWithoutEntries() {
         LedgerWriter writer = create();
 

@@ -74,6 +74,30 @@ final class ProxyFailoverTest {
     }
 
     @Test
+    void acceptsAnOfferBehindABacklogBeforeItTimesOut() {
+        List<String> backlog =
+                IntStream.range(0, 100).mapToObj(index -> "queued" + index).toList();
+        for (String name : backlog) {
+            own(name);
+            world.await(append(OWNER, StreamRef.named(name), AppendOptions.DEFAULT));
+        }
+        world.ledgers.recoveriesFail(true);
+        proxies.kill(OWNER);
+        run(1_000);
+        backlog.forEach(name -> proxies.owned(SECOND).transfers().take(name, false));
+        run(200);
+
+        CompletableFuture<Void> offer = proxies.owned(SECOND).transfers().take("s", false);
+        CompletableFuture<Void> move = proxies.owned(SECOND).transfers().fetch("s");
+        run(2_000);
+
+        assertThat(offer).isCompleted();
+        assertThat(move).isNotDone();
+        world.ledgers.recoveriesFail(false);
+        assertThat(world.await(append(SECOND)).result().firstOffset()).isEqualTo(3);
+    }
+
+    @Test
     void doesNotWaitForTheSuccessorOfAProxyThatWasUnreachable() {
         CompletableFuture<Long> tail = proxies.owned(SECOND).barrier(new Target("s", 0, OWNER));
 

@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -362,7 +361,7 @@ public final class SegmentLedgers {
      */
     public static CompletableFuture<LedgerReader> takeOver(
             LedgerClient ledgers, StreamId stream, SegmentInfo segment, OpenOptions options) {
-        return ifOwnedBy(stream, segment.ledger(), ledgers, () -> ledgers.openAndRecover(segment.ledger(), options));
+        return ledgers.checkAndRecover(segment.ledger(), found -> checkOwner(stream, segment.ledger(), found), options);
     }
 
     /**
@@ -380,17 +379,15 @@ public final class SegmentLedgers {
      */
     public static CompletableFuture<Void> delete(
             LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options, BooleanSupplier sameSession) {
-        return ifOwnedBy(
-                        stream,
-                        ledger,
-                        ledgers,
-                        () -> sameSession.getAsBoolean()
-                                ? ledgers.deleteUnrecoverable(ledger, options)
-                                : CompletableFuture.failedFuture(new StreamException.Unavailable(
-                                        Outcome.NOT_APPLIED,
-                                        "ledger %s was not deleted: the session with the metadata store has expired; try again"
-                                                .formatted(ledger),
-                                        null)))
+        return ledgers.metadata(ledger)
+                .thenAccept(found -> checkOwner(stream, ledger, found))
+                .thenCompose(checked -> sameSession.getAsBoolean()
+                        ? ledgers.deleteUnrecoverable(ledger, options)
+                        : CompletableFuture.failedFuture(new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "ledger %s was not deleted: the session with the metadata store has expired; try again"
+                                        .formatted(ledger),
+                                null)))
                 .handle((deleted, failure) -> {
                     if (failure != null && !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
                         throw new CompletionException(Futures.cause(failure));
@@ -425,18 +422,16 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Runs {@code step} if the ledger's custom metadata names {@code stream}, and otherwise fails with NoSuchLedger.
+     * Throws NoSuchLedger unless the ledger's custom metadata names {@code stream}.
      * Stream metadata can outlive a cluster that is initialized again at the same ZooKeeper path. Ledger ids then
      * restart at 0, so the id in a segment may refer to a ledger that another stream is using.
      */
-    private static <T> CompletableFuture<T> ifOwnedBy(
-            StreamId stream, LedgerId ledger, LedgerClient ledgers, Supplier<CompletableFuture<T>> step) {
-        return ledgers.metadata(ledger)
-                .thenCompose(metadata -> Arrays.equals(metadata.custom().get(STREAM), toBytes(stream.value()))
-                        ? step.get()
-                        : CompletableFuture.failedFuture(new LedgerException.NoSuchLedger(
-                                "ledger %s is gone: the ledger that now has this id belongs to another stream or application"
-                                        .formatted(ledger))));
+    private static void checkOwner(StreamId stream, LedgerId ledger, LedgerMetadata metadata) {
+        if (!Arrays.equals(metadata.custom().get(STREAM), toBytes(stream.value()))) {
+            throw new LedgerException.NoSuchLedger(
+                    "ledger %s is gone: the ledger that now has this id belongs to another stream or application"
+                            .formatted(ledger));
+        }
     }
 
     private static byte[] toBytes(long value) {

@@ -17,7 +17,8 @@ public interface OtherProxies {
 
     /**
      * Makes the proxy at {@code address} the owner of a stream that has no owner. Fails with Owned if another process
-     * owns the stream, and with Unavailable if that proxy accepts no streams.
+     * owns the stream, and with Unavailable if that proxy accepts no streams. A proxy with a backlog of recoveries can
+     * accept a stream that is not handed over before it has acquired it.
      *
      * @param handedOver whether the caller has owned the stream until now. The receiving proxy may be offering the same
      *     stream to other proxies at that moment. If this flag is set, it waits for the outcome of its own offer.

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +98,11 @@ final class OwnershipTable {
         return loop;
     }
 
+    /** Returns whether this proxy has more streams to open than it opens concurrently. */
+    boolean hasBacklog() {
+        return opener.hasBacklog();
+    }
+
     /** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
     @Nullable
     OwnedStream get(String name) {
@@ -132,7 +138,7 @@ final class OwnershipTable {
      * loop task, so that the caller can first add its waiter.
      *
      * @param first the initial state: OFFERING to offer the stream to the preferred proxies first, or OPENING to open
-     *     it directly
+     *     it directly. OPENING requires that the caller has just resolved the name to the target's id.
      */
     OwnedStream acquire(Target target, State first) {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), first);
@@ -142,7 +148,7 @@ final class OwnershipTable {
         Async.delay(loop, Duration.ZERO)
                 .thenCompose(started -> previousWriter)
                 .thenCompose(released -> offerToPreferredProxies(target, stream))
-                .thenCompose(declined -> open(target, stream))
+                .thenCompose(declined -> open(target, stream, first == State.OPENING))
                 .onComplete(writer -> onOpened(stream, writer), failure -> onReleased(stream, failure));
         return stream;
     }
@@ -155,7 +161,7 @@ final class OwnershipTable {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), State.OPENING);
         streams.put(stream.name, stream);
         return closing.getOrDefault(stream.name, loop.completed(null))
-                .thenCompose(released -> findAndCharge(stream))
+                .thenCompose(released -> findAndCharge(stream, false))
                 .thenCompose(found -> loop.<StreamWriter>adopt(
                         found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch))))
                 .thenApply(writer -> {
@@ -170,14 +176,17 @@ final class OwnershipTable {
                 });
     }
 
-    /** Checks the name of a stream that is about to be opened, and reserves its memory. */
-    private Promise<LogStream> findAndCharge(OwnedStream stream) {
+    /** Reserves the memory of a stream that is about to be opened, and checks its name unless that was just resolved. */
+    private Promise<LogStream> findAndCharge(OwnedStream stream, boolean resolved) {
         releaseExcess(1);
         stream.charged = memory.tryOwn();
         if (!stream.charged) {
             return loop.failed(memory.rejection());
         }
-        return find(stream).thenApply(found -> {
+        Promise<LogStream> named = resolved
+                ? loop.completed(namespace.stream(stream.name, new StreamId(stream.id), OptionalLong.empty()))
+                : find(stream);
+        return named.thenApply(found -> {
             OwnedStream renamed = byId.get(stream.id);
             if (renamed != null) {
                 // The watch has not reported the rename yet.
@@ -220,10 +229,10 @@ final class OwnershipTable {
                 });
     }
 
-    private Promise<StreamWriter> open(Target target, OwnedStream stream) {
+    private Promise<StreamWriter> open(Target target, OwnedStream stream, boolean resolved) {
         stream.state = State.OPENING;
         Promise<StreamWriter> opened =
-                findAndCharge(stream).thenCompose(found -> opener.open(found, target.deadProxy(), loop));
+                findAndCharge(stream, resolved).thenCompose(found -> opener.open(found, target.deadProxy(), loop));
         return opened.whenComplete((writer, thrown) ->
                 openBackoff.recordAttempt(stream.name, stream.id, thrown == null ? null : Futures.cause(thrown)));
     }

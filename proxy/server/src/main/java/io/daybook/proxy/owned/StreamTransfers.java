@@ -39,6 +39,9 @@ public final class StreamTransfers {
 
     private static final Duration RELEASE_BACKOFF = Duration.ofMillis(100);
 
+    /** How long an offer waits behind other recoveries before it is accepted in advance. */
+    private static final Duration BACKLOG_WAIT_MAX = Duration.ofSeconds(1);
+
     private final OwnershipTables tables;
     private final Namespace namespace;
     private final String self;
@@ -101,8 +104,13 @@ public final class StreamTransfers {
         stream.waiters.add(() -> settled.complete(null));
         // If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is out
         // of date. Try again in that case.
-        return settled.thenCompose(
+        Promise<Void> taken = settled.thenCompose(
                 done -> offered ? take(table, target, true) : onTaken(stream, handedOver, table.loop()));
+        if (!handedOver && table.hasBacklog()) {
+            // If the offer timed out, its sender would avoid this proxy, and compete with it for all queued streams.
+            table.loop().schedule(BACKLOG_WAIT_MAX.toNanos(), () -> taken.complete(null));
+        }
+        return taken;
     }
 
     private static Promise<Void> onTaken(OwnedStream stream, boolean handedOver, Loop streamLoop) {

@@ -68,6 +68,11 @@ final class WriterOpener {
         });
     }
 
+    /** Returns whether streams are waiting for their turn. */
+    boolean hasBacklog() {
+        return turns.waiting() > 0;
+    }
+
     /** Fails with Owned as soon as the owner responds, or another process has acquired the stream. */
     private Promise<StreamWriter> openAfter(StreamOwner dead, LogStream stream, Deadline deadline, Loop loop) {
         return loop.<Boolean>adopt(waits.await(stream.id(), dead))
