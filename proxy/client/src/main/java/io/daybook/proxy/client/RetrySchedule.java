@@ -4,9 +4,11 @@ import io.daybook.base.audit.RateLimitedLog;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,6 +37,9 @@ final class RetrySchedule {
     private long firstFailureNanos;
     private boolean warned;
 
+    /** Starts with the first rejection of a token, which can come late in the series. */
+    private @Nullable Deadline tokenGrace;
+
     /** Creates a schedule. {@code operation} completes the sentence "cannot ...". */
     RetrySchedule(ProxyPool pool, Supplier<String> operation) {
         this.pool = pool;
@@ -58,9 +63,10 @@ final class RetrySchedule {
 
     /** Returns whether the series of failures has lasted so long that {@code failure} must not be retried. */
     boolean isExhausted(StreamException failure) {
-        Duration timeout = pool.config().retryTimeout();
-        boolean rejected = failure instanceof StreamException.Unauthenticated && TOKEN_GRACE.compareTo(timeout) < 0;
-        return hasLasted(rejected ? TOKEN_GRACE : timeout);
+        return hasTimedOut()
+                || (failure instanceof StreamException.Unauthenticated
+                        && tokenGrace != null
+                        && tokenGrace.expired(pool.loop().clock()));
     }
 
     /** Returns whether the series is so short that a failover may still be in progress. */
@@ -84,6 +90,9 @@ final class RetrySchedule {
     Loop.Timer retryLater(StreamException failure, Runnable retry) {
         if (failures++ == 0) {
             firstFailureNanos = pool.loop().clock().nanos();
+        }
+        if (tokenGrace == null && failure instanceof StreamException.Unauthenticated) {
+            tokenGrace = Deadline.after(pool.loop().clock(), TOKEN_GRACE);
         }
         if (!warned && hasLasted(WARN_AFTER)) {
             warned = true;
@@ -111,6 +120,7 @@ final class RetrySchedule {
     void reset() {
         failures = 0;
         warned = false;
+        tokenGrace = null;
     }
 
     private boolean hasLasted(Duration duration) {

@@ -160,6 +160,21 @@ class ProxyReaderTest {
     }
 
     @Test
+    void retriesTokenThatExpiresDuringAFailover() {
+        CompletableFuture<StreamObserver<ReadResponse>> first = scriptPosition();
+        CompletableFuture<Records> read = open().next();
+        sessions.add(client -> {
+            proxy.advanceClock(Duration.ofSeconds(4));
+            client.onError(
+                    Failures.of(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired")));
+        });
+
+        Awaiting.real(first).onError(Status.UNAVAILABLE.asRuntimeException());
+
+        assertThat(Awaiting.real(read).size()).isEqualTo(1);
+    }
+
+    @Test
     void keepsFollowingIdleStreamWhoseSessionsAreCut() {
         CompletableFuture<Records> read =
                 readDuringLateFailures(Status.UNAVAILABLE.asRuntimeException(), () -> sendTail(0));
