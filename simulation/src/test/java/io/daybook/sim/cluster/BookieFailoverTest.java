@@ -310,6 +310,25 @@ class BookieFailoverTest {
     }
 
     @Test
+    void retriesARecoveredMemberInsteadOfAlternatingBetweenHungBookies() {
+        List<ClusterBookie> bookies = keep(4);
+        LedgerWriter writer = create();
+        beginOutage();
+        bookies.stream()
+                .filter(bookie -> !ensemble(writer).contains(bookie.id()))
+                .forEach(spare -> spare.node().pause(HANG));
+        member(writer, 1).node().pause(HANG);
+        CompletableFuture<Long> interrupted = breakConnections(writer, 2);
+        world.runFor(Duration.ofSeconds(7));
+
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(4));
+        world.network().healAll();
+
+        afterReconnecting(interrupted);
+    }
+
+    @Test
     void replacesANeededMemberAsSoonAsAMetadataOutageEnds() {
         keep(4);
         LedgerWriter writer = create();
