@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,7 +160,7 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Map<StreamId, String>> streamsBeingRead(Predicate<StreamOwner> owners) {
+    public CompletableFuture<Map<StreamId, String>> streamsBeingRead(BiPredicate<StreamOwner, Boolean> owners) {
         return lifecycle.call(() -> reads.beingRead(owners));
     }
 

@@ -300,6 +300,20 @@ final class ProxyFailoverTest {
     }
 
     @Test
+    void recoversAFollowedStreamAfterAFailedRecovery() {
+        follow(THIRD);
+        world.ledgers.recoveriesFail(true);
+        proxies.kill(OWNER);
+        sim.runFor(Duration.ofMinutes(3));
+
+        world.ledgers.recoveriesFail(false);
+        run(25_000);
+
+        assertThat(world.await(client.describe("s")).segments())
+                .noneMatch(segment -> segment.state().equals("OPEN"));
+    }
+
+    @Test
     void reportsNoStaleTailAtAFormerOwner() {
         replaceIsolatedOwner();
 

@@ -12,6 +12,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.OwnedMetadata;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.reader.TailQuery.Tail;
@@ -20,8 +21,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,7 +110,7 @@ public final class StreamCache implements AutoCloseable {
     }
 
     /** Finds the names of the streams that are being read, and have an open segment of one of {@code owners}. */
-    public Promise<Map<StreamId, String>> beingRead(Predicate<StreamOwner> owners) {
+    public Promise<Map<StreamId, String>> beingRead(BiPredicate<StreamOwner, Boolean> owners) {
         Map<StreamId, String> found = new LinkedHashMap<>();
         return Async.forEach(
                         loops.of(0), shards, 1, shard -> Async.on(shard.loop, () -> shard.addBeingRead(owners, found)))
@@ -176,17 +177,18 @@ public final class StreamCache implements AutoCloseable {
             return entry.stream;
         }
 
-        Promise<Void> addBeingRead(Predicate<StreamOwner> owners, Map<StreamId, String> into) {
+        Promise<Void> addBeingRead(BiPredicate<StreamOwner, Boolean> owners, Map<StreamId, String> into) {
             long now = loop.clock().nanos();
             for (Entry entry : entries.values()) {
                 StreamMetadata metadata = entry.stream.metadata();
-                StreamOwner owner = metadata == null ? null : metadata.owner();
+                StreamOwner owner = entry.stream.lastOwner();
                 boolean read = entry.stream.isInUse() || now - entry.stream.usedNanos() < RECENT_READ.toNanos();
                 if (read
                         && !entry.name.isEmpty()
                         && metadata != null
                         && owner != null
-                        && owners.test(owner)
+                        && owners.test(owner, metadata.owner() == null)
+                        && !RestoreMutations.isHeld(metadata)
                         && !metadata.unended().isEmpty()) {
                     into.put(metadata.id(), entry.name);
                 }

@@ -9,6 +9,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
 import java.time.Duration;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -70,16 +71,18 @@ final class RecoveryForReaders {
     }
 
     private Promise<Void> scan() {
-        return loop.<Map<StreamId, String>>adopt(namespace
-                        .cache()
-                        .streamsBeingRead(owner ->
-                                Redirects.isProxy(owner.address()) && !registered.contains(owner.instanceId())))
+        return loop.<Map<StreamId, String>>adopt(namespace.cache().streamsBeingRead(this::needsRecovery))
                 .thenCompose(streams -> Async.forEach(loop, streams.entrySet(), PARALLELISM, stream -> {
                     Target target = Target.named(stream.getValue())
                             .withId(stream.getKey().value());
                     OwnershipTable table = tables.of(target.id());
                     return Async.on(table.loop(), () -> acquire(table, target));
                 }));
+    }
+
+    /** A proxy releases a stream with an open segment if it has given up during an outage of the bookies. */
+    private boolean needsRecovery(StreamOwner lastOwner, boolean released) {
+        return Redirects.isProxy(lastOwner.address()) && (released || !registered.contains(lastOwner.instanceId()));
     }
 
     private static Promise<Void> acquire(OwnershipTable table, Target target) {

@@ -48,7 +48,7 @@ final class WriterOpener {
     }
 
     /**
-     * Opens a writer. If a live proxy owns the stream, fails immediately, so that the client can be redirected. Waits
+     * Opens a writer. If a live proxy owns the stream, fails without waiting for it, so that the client can be redirected. Waits
      * for any other owner to release the stream.
      *
      * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
