@@ -372,7 +372,8 @@ final class ZooKeeperSession {
         connected = true;
         boolean renewed = previous != 0 && previous != id;
         if (previous != 0) {
-            LOG.info(
+            // This has the level of the loss, so that a log does not show an outage without its end.
+            LOG.warn(
                     "reconnected to ZooKeeper {}",
                     renewed ? "in a new session, because the old one has expired" : "in the same session");
         }

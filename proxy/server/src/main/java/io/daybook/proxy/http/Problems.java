@@ -81,7 +81,7 @@ public final class Problems {
             return render(
                     HttpStatus.GATEWAY_TIMEOUT,
                     "TIMEOUT",
-                    "the request timed out and may have been applied; an append with a producer is safe to retry",
+                    "the request timed out and may have been applied; an append with a producer is safe to retry; if this lasts, check ZooKeeper and the bookies",
                     Outcome.UNKNOWN);
         }
         LOG.error("an HTTP request failed unexpectedly", failure);
