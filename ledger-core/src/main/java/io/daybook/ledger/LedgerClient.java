@@ -214,6 +214,16 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
+     * Checks whether enough writable bookies for a new ledger are registered, and respond promptly.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> canCreate(Replication replication) {
+        return reachesBookies();
+    }
+
+    /**
      * Returns this client's metrics, which are described in docs/metrics.md. They include
      * {@code daybook.client.read.damaged}, the number of replicas that failed digest verification, and
      * {@code daybook.client.read.lost}, the number of reads of confirmed entries that no bookie has.

@@ -472,6 +472,18 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
+     * Checks whether there are enough bookies for a stream's next segment, which a new owner needs. The current owner
+     * can continue with fewer bookies, and without the metadata store. Fails with Deleted, or with Unavailable unless
+     * the store responds promptly.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> canOpenSegment(StreamId stream) {
+        return unsupported("check the bookies");
+    }
+
+    /**
      * Sets whether this process is cut off from the bookies. While it is, all writers and all attempts to open one fail with
      * Unavailable, and release their streams.
      *

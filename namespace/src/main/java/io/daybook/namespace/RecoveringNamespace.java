@@ -87,6 +87,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public CompletableFuture<Boolean> canOpenSegment(StreamId stream) {
+        return delegate.canOpenSegment(stream);
+    }
+
+    @Override
     public void setCutOff(boolean cutOff) {
         delegate.setCutOff(cutOff);
     }

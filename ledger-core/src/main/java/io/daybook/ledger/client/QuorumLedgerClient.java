@@ -19,6 +19,7 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.NewLedger;
@@ -335,7 +336,21 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<Boolean> reachesBookies() {
-        return runOn(loops.of(0), (clientLoop, result) -> new ReachabilityCheck(clientLoop, result).start());
+        return runOn(
+                loops.of(0),
+                (clientLoop, result) ->
+                        new ReachabilityCheck(clientLoop, result).start(ReachabilityCheck.USUAL_ENSEMBLE));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> canCreate(Replication replication) {
+        return runOn(loops.of(0), (clientLoop, result) -> {
+            if (clientLoop.newEnsemble(replication).complete()) {
+                new ReachabilityCheck(clientLoop, result).start(replication.ensemble());
+            } else {
+                result.complete(false);
+            }
+        });
     }
 
     @Override

@@ -16,14 +16,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether three writable bookies respond, which a new ledger usually needs. Fewer suffice if no others are registered, and
+ * Finds out whether a number of writable bookies respond. Fewer suffice if no others are registered, and
  * read-only ones count if none is writable.
  *
  * <p>Thread safety: confined to the loop.
  */
 final class ReachabilityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ReachabilityCheck.class);
-    private static final int RESPONSES = 3;
+    static final int USUAL_ENSEMBLE = 3;
 
     /** After this time, all other bookies are asked too. */
     private static final Duration HEDGE_DELAY = Duration.ofMillis(500);
@@ -39,9 +39,9 @@ final class ReachabilityCheck {
         this.result = result;
     }
 
-    void start() {
+    void start(int responses) {
         List<BookieId> bookies = leastSilentFirst();
-        int needed = Math.min(RESPONSES, bookies.size());
+        int needed = Math.min(responses, bookies.size());
         missing = needed;
         bookies.subList(0, needed).forEach(this::ask);
         Async.delay(result.loop(), HEDGE_DELAY).thenRun(() -> {

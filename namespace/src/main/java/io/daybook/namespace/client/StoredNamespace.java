@@ -1,5 +1,6 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.MetadataCache;
@@ -23,10 +24,12 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.memory.ClientMemory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * hashes to.
  */
 final class StoredNamespace extends ResolvingNamespace {
+    private static final Duration PROMPT_READ_TIMEOUT = Duration.ofSeconds(2);
+
     private final NamespaceComponents components;
     private final StreamDirectory directory;
     private final NamespaceLifecycle lifecycle;
@@ -165,6 +170,21 @@ final class StoredNamespace extends ResolvingNamespace {
     @Override
     public CompletableFuture<Boolean> reachesBookies() {
         return components.ledgers().reachesBookies();
+    }
+
+    @Override
+    public CompletableFuture<Boolean> canOpenSegment(StreamId stream) {
+        return lifecycle.call(() -> Async.withTimeout(
+                        components.loops().of(0),
+                        PROMPT_READ_TIMEOUT,
+                        "reading stream " + stream,
+                        directory.metadata(stream))
+                .recover(TimeoutException.class, late -> {
+                    throw new StreamException.Unavailable(
+                            StreamException.Outcome.NOT_APPLIED, String.valueOf(late.getMessage()), late);
+                })
+                .thenCompose(
+                        found -> components.ledgers().canCreate(found.config().replication())));
     }
 
     @Override

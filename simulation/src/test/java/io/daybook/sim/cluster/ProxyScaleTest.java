@@ -12,6 +12,7 @@ import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The load on the metadata store and the state of a proxy stay bounded, however many streams there are or were. */
 class ProxyScaleTest {
@@ -96,6 +99,40 @@ class ProxyScaleTest {
 
         assertThat(cluster.proxies())
                 .allSatisfy(proxy -> assertThat(owned(proxy)).isBetween(24, 36));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"metadata", "dead bookies", "unreachable bookies"})
+    void evensOutTheStreamsOnlyAfterAnOutageOf(String outage) {
+        start();
+        ClusterProxy restarted = cluster.proxies().get(0);
+        restarted.node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        write("s", 10);
+        List<SimNode> failing =
+                cluster.bookies().stream().skip(2).map(ClusterBookie::node).toList();
+        restarted.node().restart();
+        world.runFor(Duration.ofSeconds(1));
+
+        switch (outage) {
+            case "metadata" -> world.metadata().outage(true);
+            case "dead bookies" -> failing.forEach(SimNode::kill);
+            default ->
+                failing.forEach(bookie -> cluster.proxies()
+                        .forEach(proxy -> world.network().cutBoth(proxy.node().name(), bookie.name())));
+        }
+        world.runFor(Duration.ofSeconds(45));
+
+        assertThat(owned(cluster.proxies().get(1))).isEqualTo(10);
+
+        world.metadata().outage(false);
+        world.network().healAll();
+        if (outage.equals("dead bookies")) {
+            failing.forEach(SimNode::restart);
+        }
+        world.runFor(Duration.ofSeconds(45));
+
+        assertThat(owned(cluster.proxies().get(1))).isLessThan(10);
     }
 
     @Test

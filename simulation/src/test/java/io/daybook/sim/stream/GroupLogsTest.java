@@ -225,6 +225,18 @@ class GroupLogsTest {
     }
 
     @Test
+    void spreadsNoStreamWithoutBookiesForANewSegment() {
+        Proxy first = ownerOfAll();
+        broker("http://b");
+        sim.runFor(Duration.ofSeconds(355));
+
+        world.ledgers.cutOff(any -> true);
+        sim.runFor(Duration.ofSeconds(30));
+
+        assertThat(first.losses).isZero();
+    }
+
+    @Test
     void spreadsNoStreamToAProxyOnProbation() {
         Proxy first = ownerOfAll();
         Proxy second = broker("http://b");

@@ -30,13 +30,11 @@ final class Balancer {
 
     private final OwnershipTables tables;
     private final Placement placement;
-    private final StreamTransfers transfers;
     private final PeriodicTask rounds;
 
-    Balancer(OwnershipTables tables, Placement placement, StreamTransfers transfers, Loop loop) {
+    Balancer(OwnershipTables tables, Placement placement, Loop loop) {
         this.tables = tables;
         this.placement = placement;
-        this.transfers = transfers;
         this.rounds = new PeriodicTask(loop, "load balancing", INTERVAL, this::balance);
     }
 
@@ -67,11 +65,15 @@ final class Balancer {
 
     private void move(Move move) {
         LOG.info("this proxy has more load than the others; moving stream {} to {}", move.stream(), move.to());
-        transfers
-                .give(move.stream(), move.to())
-                .onComplete(
-                        done -> {},
-                        failure -> LOG.warn("cannot move stream {}: {}", move.stream(), failure.getMessage()));
+        tables.forEach(table -> {
+            OwnedStream stream = table.get(move.stream());
+            if (stream != null) {
+                table.rebalance(stream, move.to())
+                        .onComplete(
+                                done -> {},
+                                failure -> LOG.warn("cannot move stream {}: {}", move.stream(), failure.getMessage()));
+            }
+        });
     }
 
     /**

@@ -6,6 +6,7 @@ import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.proxy.wire.ProxyState;
+import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -142,7 +143,10 @@ final class CountBalancer {
                             .limit(count)
                             .toList();
                     if (!chosen.isEmpty()) {
-                        LOG.info("this proxy has more streams than the others; moving {} to {}", chosen.size(), to);
+                        LOG.info(
+                                "this proxy has more streams than the others; moving up to {} to {}",
+                                chosen.size(),
+                                to);
                     }
                     return Async.forEachWhile(
                             loop,
@@ -150,7 +154,11 @@ final class CountBalancer {
                             StreamTransfers.parallelism(chosen.size()),
                             () -> !rounds.isClosed() && placement.others().contains(to),
                             each -> Async.on(
-                                    each.table().loop(), () -> each.table().giveUp(each.stream(), List.of(to))));
+                                    each.table().loop(), () -> each.table().rebalance(each.stream(), to)));
+                })
+                .recover(StreamException.Unavailable.class, outage -> {
+                    LOG.info("the remaining streams stay until the metadata store responds: {}", outage.getMessage());
+                    return null;
                 });
     }
 }

@@ -127,7 +127,7 @@ public final class OwnedStreams implements AutoCloseable {
         this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
         this.countBalancer = new CountBalancer(tables, placement, registered, main);
         this.readerRecovery = new RecoveryForReaders(namespace, registered, tables, main);
-        this.balancer = new Balancer(tables, placement, transfers, main);
+        this.balancer = new Balancer(tables, placement, main);
         Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
         this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
             rates.removeIdle();

@@ -334,6 +334,16 @@ final class OwnershipTable {
         }
     }
 
+    /**
+     * Gives a stream up to balance the proxies, unless its next owner could not append to it. Fails with Unavailable
+     * during an outage of the metadata store.
+     */
+    Promise<Void> rebalance(OwnedStream stream, String to) {
+        return loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
+                .recover(StreamException.Deleted.class, deleted -> false)
+                .thenCompose(movable -> movable ? giveUp(stream, List.of(to)) : loop.completed(null));
+    }
+
     /** Hands a stream over if it is in use, and otherwise only releases it. Completes when its writer has closed. */
     Promise<Void> giveUp(OwnedStream stream, List<String> candidates) {
         if (stream.state == State.OWNED && !isIdle(stream, HAND_OVER_IDLE_TIME)) {

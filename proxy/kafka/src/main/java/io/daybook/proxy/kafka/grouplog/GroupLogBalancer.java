@@ -4,8 +4,9 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
+import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry.Registration;
-import io.daybook.namespace.SystemStreams;
+import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -39,7 +40,7 @@ final class GroupLogBalancer {
 
     private final Collection<GroupLogOwnership> streams;
     private final GroupLogSuccession succession;
-    private final SystemStreams system;
+    private final Namespace namespace;
     private final Loop loop;
     private final PeriodicTask rounds;
 
@@ -51,10 +52,10 @@ final class GroupLogBalancer {
 
     /** @param streams a live view of all group streams */
     GroupLogBalancer(
-            Collection<GroupLogOwnership> streams, GroupLogSuccession succession, SystemStreams system, Loop loop) {
+            Collection<GroupLogOwnership> streams, GroupLogSuccession succession, Namespace namespace, Loop loop) {
         this.streams = streams;
         this.succession = succession;
-        this.system = system;
+        this.namespace = namespace;
         this.loop = loop;
         this.rounds = new PeriodicTask(loop, "balancing the group streams", INTERVAL, this::balance);
     }
@@ -94,11 +95,19 @@ final class GroupLogBalancer {
             lastMove.to().postpone();
         }
         lastMove = null;
-        // No proxy could acquire a stream that is released during an outage, so the metadata store must respond first.
-        return choose().map(move -> loop.adopt(
-                                system.claim(move.ownership().stream().id()))
-                        .thenRun(() -> choose().ifPresent(this::release)))
-                .orElseGet(() -> loop.completed(null));
+        return choose().map(this::releaseIfMovable).orElseGet(() -> loop.completed(null));
+    }
+
+    /** No proxy could write to a stream that is released during an outage of the metadata store or of bookies. */
+    private Promise<Void> releaseIfMovable(Move move) {
+        return loop.<Boolean>adopt(
+                        namespace.canOpenSegment(move.ownership().stream().id()))
+                .recover(StreamException.Unavailable.class, outage -> false)
+                .thenAccept(movable -> {
+                    if (movable && choose().equals(Optional.of(move))) {
+                        release(move);
+                    }
+                });
     }
 
     private Optional<Move> choose() {

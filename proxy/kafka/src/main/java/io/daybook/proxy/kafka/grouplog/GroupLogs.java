@@ -125,7 +125,7 @@ public final class GroupLogs implements AutoCloseable {
         this.policy = policy;
         this.listener = listener;
         this.succession = new GroupLogSuccession(self);
-        this.balancer = new GroupLogBalancer(streams.values(), succession, system, loop);
+        this.balancer = new GroupLogBalancer(streams.values(), succession, namespace, loop);
         this.discovery = new PeriodicTask(loop, "the search for group streams", DISCOVERY_INTERVAL, this::discover);
     }
 
