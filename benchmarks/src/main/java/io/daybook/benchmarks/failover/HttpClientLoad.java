@@ -95,7 +95,7 @@ final class HttpClientLoad {
     }
 
     /** Returns the body of a successful response. Throws an IOException if the request may be retried. */
-    private static String send(String method, URI uri, String body) throws IOException {
+    static String send(String method, URI uri, String body) throws IOException {
         HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
         request.setConnectTimeout(TIMEOUT_MILLIS);
         request.setReadTimeout(TIMEOUT_MILLIS);
@@ -111,7 +111,12 @@ final class HttpClientLoad {
         int status = request.getResponseCode();
         boolean succeeded = status / 100 == 2;
         try (InputStream in = succeeded ? request.getInputStream() : request.getErrorStream()) {
-            String response = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            byte[] content = in == null ? new byte[0] : in.readAllBytes();
+            // HttpURLConnection does not report a connection that ends before the announced length.
+            if (content.length < request.getContentLengthLong()) {
+                throw new IOException("the response to %s %s was cut off".formatted(method, uri));
+            }
+            String response = new String(content, StandardCharsets.UTF_8);
             if (succeeded) {
                 return response;
             }
