@@ -14,6 +14,7 @@ import io.daybook.proxy.service.FollowQuery;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.CursorOptions;
@@ -22,7 +23,9 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +157,24 @@ class CutOffProxyTest {
 
         assertThatThrownBy(() -> world.await(service.reads().resolve(CALLER, stream, StartPosition.offset(3))))
                 .isInstanceOf(StreamException.OffsetBeyondTail.class);
+    }
+
+    @Test
+    void acceptsAPositionInASegmentThatWasReleasedWithoutRecovery() {
+        SimNode node = cluster.newNode("writer");
+        StreamWriter writer =
+                world.await(world.await(cluster.connect(node)).namespace().openWriter("s", WriterOptions.takingOver()));
+        world.await(writer.append(LogRecord.of("last"))
+                .thenRun(() -> cluster.bookies()
+                        .forEach(bookie -> world.network()
+                                .cutBoth(node.name(), bookie.node().name()))));
+        writer.abort();
+        world.runFor(Duration.ofMillis(100));
+        StreamInfo released = world.await(client.describe("s"));
+        assertThat(released.owner()).isNull();
+        assertThat(released.tail()).isOne();
+
+        afterFailover(other.service().reads().resolve(CALLER, StreamRef.named("s"), StartPosition.offset(2)));
     }
 
     @ParameterizedTest

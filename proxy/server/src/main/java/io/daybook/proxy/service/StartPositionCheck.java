@@ -37,15 +37,18 @@ final class StartPositionCheck {
     CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
         return namespace.stream(stream.name(), stream.id(), OptionalLong.empty())
                 .describe()
-                .thenCompose(info -> offset > info.tail() && isOwnedByProxy(info)
+                .thenCompose(info -> offset > info.tail() && proxyCanConfirmTail(info)
                         ? ownerTail(info)
                         : CompletableFuture.completedFuture(info.tail()))
                 .thenApply(tail -> offset > tail);
     }
 
-    private static boolean isOwnedByProxy(StreamInfo stream) {
+    /** An owner that gives up releases the stream with an open segment, which the next owner recovers. */
+    private static boolean proxyCanConfirmTail(StreamInfo stream) {
         StreamOwner owner = stream.owner();
-        return owner != null && Redirects.isProxy(owner.address());
+        return owner == null
+                ? stream.segments().stream().anyMatch(segment -> segment.endOffset() < 0)
+                : Redirects.isProxy(owner.address());
     }
 
     /** If the owner has failed, this request recovers the stream. */
