@@ -313,6 +313,21 @@ final class ProxyFailoverTest {
                 .noneMatch(segment -> segment.state().equals("OPEN"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void releasesAnIdleStreamOnlyAfterAnOutage(boolean ofMetadata) {
+        sim.runFor(Duration.ofSeconds(590));
+        sim.metadata().outage(ofMetadata);
+        proxies.cutOffFromBookies(ofMetadata ? List.of() : ALL);
+        run(30_000);
+        assertThat(proxies.owned(OWNER).owns("s")).isTrue();
+
+        sim.metadata().outage(false);
+        proxies.cutOffFromBookies(List.of());
+        sim.runFor(Duration.ofMinutes(10));
+        assertThat(proxies.owned(OWNER).owns("s")).isFalse();
+    }
+
     @Test
     void reportsNoStaleTailAtAFormerOwner() {
         replaceIsolatedOwner();

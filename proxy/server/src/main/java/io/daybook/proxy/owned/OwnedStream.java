@@ -60,6 +60,9 @@ final class OwnedStream {
     long acquiredNanos;
     long lastUsedNanos;
 
+    /** When the stream was acquired, or last considered for a release because it was idle. */
+    long idleCheckNanos;
+
     /** The bytes that have been appended since the load was last measured. */
     long appendedBytes;
 

@@ -252,6 +252,7 @@ final class OwnershipTable {
         stream.writer = writer;
         stream.acquiredNanos = loop.clock().nanos();
         stream.lastUsedNanos = stream.acquiredNanos;
+        stream.idleCheckNanos = stream.acquiredNanos;
         writer.onReleaseRequested(() -> loop.run(() -> releaseIfIdle(stream, YIELD_IDLE_TIME)));
         writer.onNameLost(() -> release(stream));
         runWaiters(stream);
@@ -387,11 +388,24 @@ final class OwnershipTable {
     void releaseIdle(Duration idleTimeout) {
         metrics.owned.set(streams.size());
         openBackoff.removeExpired();
+        long now = loop.clock().nanos();
         byId.values().stream()
-                .filter(stream -> isIdle(stream, idleTimeout))
+                .filter(stream -> isIdle(stream, idleTimeout) && now - stream.idleCheckNanos >= idleTimeout.toNanos())
                 .toList()
-                .forEach(this::release);
+                .forEach(stream -> releaseUnlessOutage(stream, idleTimeout));
         releaseExcess(EVICTION_STEPS_MAX);
+    }
+
+    /** Keeps an idle stream for another timeout if it could not be written again after its release. */
+    private void releaseUnlessOutage(OwnedStream stream, Duration idleTimeout) {
+        stream.idleCheckNanos = loop.clock().nanos();
+        loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
+                .recover(StreamException.class, failure -> !(failure instanceof StreamException.Unavailable))
+                .thenAccept(releasable -> {
+                    if (releasable) {
+                        releaseIfIdle(stream, idleTimeout);
+                    }
+                });
     }
 
     private void releaseIfIdle(OwnedStream stream, Duration idleTime) {
