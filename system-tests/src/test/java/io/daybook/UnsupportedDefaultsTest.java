@@ -38,6 +38,7 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.systemStreams",
             "ProxyNamespace.topics",
             "ProxyNamespace.reachesBookies",
+            "ProxyNamespace.canOpenSegment",
             "ProxyNamespace.setCutOff",
             "ProxyStream.cursorEpoch",
             "ProxyStream.takeOverCursor",

@@ -222,6 +222,7 @@ final class QuorumLedgerClient implements LedgerClient {
     @Override
     public CompletableFuture<LedgerReader> checkAndRecover(
             LedgerId ledger, Consumer<LedgerMetadata> check, OpenOptions options) {
+        Objects.requireNonNull(check, "the check must not be null");
         return runOn(
                 loop(ledger, options),
                 (clientLoop, result) -> readExisting(ledger, clientLoop, result, found -> {
@@ -344,6 +345,7 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<Boolean> canCreate(Replication replication) {
+        Objects.requireNonNull(replication, "the replication must not be null");
         return runOn(loops.of(0), (clientLoop, result) -> {
             if (clientLoop.newEnsemble(replication).complete()) {
                 new ReachabilityCheck(clientLoop, result).start(replication.ensemble());

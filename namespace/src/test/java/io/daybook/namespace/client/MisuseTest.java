@@ -22,6 +22,7 @@ import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
 import io.daybook.ledger.client.LedgerClients;
@@ -75,6 +76,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -232,6 +234,7 @@ class MisuseTest {
                 Map.entry(LedgerId.class, MisuseTest::newLedger),
                 Map.entry(StreamId.class, () -> bystanderReader.stream()),
                 Map.entry(LedgerOptions.class, () -> LedgerOptions.DEFAULT),
+                Map.entry(Replication.class, () -> Replication.DEFAULT),
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
                 Map.entry(StreamConfig.class, () -> StreamConfig.DEFAULT),
                 Map.entry(WriterOptions.class, () -> WriterOptions.DEFAULT),
@@ -268,6 +271,9 @@ class MisuseTest {
         }
         if (type instanceof ParameterizedType change && change.getRawType() == UnaryOperator.class) {
             return UnaryOperator.identity();
+        }
+        if (type instanceof ParameterizedType check && check.getRawType() == Consumer.class) {
+            return (Consumer<Object>) any -> {};
         }
         Supplier<Object> value = values.get(type);
         assertThat(value).as("a sane value of " + type + " for " + method).isNotNull();
