@@ -347,7 +347,8 @@ final class QuorumLedgerClient implements LedgerClient {
     public CompletableFuture<Boolean> canCreate(Replication replication) {
         Objects.requireNonNull(replication, "the replication must not be null");
         return runOn(loops.of(0), (clientLoop, result) -> {
-            if (clientLoop.newEnsemble(replication).complete()) {
+            if (replication.ensemble() <= Ensemble.SLOTS_MAX
+                    && clientLoop.newEnsemble(replication).complete()) {
                 new ReachabilityCheck(clientLoop, result).start(replication.ensemble());
             } else {
                 result.complete(false);
