@@ -26,8 +26,13 @@ final class AutoRecoveryTest {
                 ledgers.add(bench.sealed(Replication.DEFAULT, entries));
                 ledgers.add(bench.sealed(new Replication(3, 2, 2), entries));
             }
-            BookieId gone =
-                    bench.record(ledgers.get(0)).lastFragment().bookies().get(0);
+            // Placement is random, and the lost bookie must have both an empty ledger and entries.
+            List<BookieId> withEntries =
+                    bench.record(ledgers.get(6)).lastFragment().bookies();
+            BookieId gone = bench.record(ledgers.get(0)).lastFragment().bookies().stream()
+                    .filter(withEntries::contains)
+                    .findFirst()
+                    .orElseThrow();
             cluster.crash(cluster.numberOf(gone));
             AutoRecovery firstRecovery = bench.repair(new BookieId("one"));
             AutoRecovery secondRecovery = bench.repair(new BookieId("other"));
