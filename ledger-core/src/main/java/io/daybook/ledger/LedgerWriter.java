@@ -1,5 +1,6 @@
 package io.daybook.ledger;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Loop;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -241,5 +242,16 @@ public interface LedgerWriter {
      */
     default BlockingLedgerWriter blocking() {
         return new BlockingLedgerWriter(this);
+    }
+
+    /**
+     * Checks whether an append is likely to succeed. Completes immediately with true while the metadata store is
+     * connected, because failed bookies can then be replaced. Otherwise asks the ledger's bookies.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> canAppend() {
+        return CompletableFuture.completedFuture(true);
     }
 }

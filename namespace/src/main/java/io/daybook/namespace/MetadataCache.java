@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 
 /**
  * The watched metadata with which a proxy serves the streams in use without requests to the metadata store, and the
@@ -44,9 +44,12 @@ public interface MetadataCache {
     /**
      * Finds the names and ids of the streams that are being read and have an open segment. Does not use the metadata store.
      *
-     * @param owners selects streams by their last owner and by whether it has released them; called on any thread
+     * @param owners selects streams by their owner, if any, and is called on any thread
      */
-    CompletableFuture<Map<StreamId, String>> streamsBeingRead(BiPredicate<StreamOwner, Boolean> owners);
+    CompletableFuture<Map<StreamId, String>> streamsBeingRead(Predicate<Optional<StreamOwner>> owners);
+
+    /** Recovers the open segments of a stream without claiming it. Does nothing if the stream has an owner. */
+    CompletableFuture<Void> recoverIfOwnerless(StreamId stream);
 
     /**
      * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The first call starts

@@ -33,6 +33,7 @@ import io.daybook.ledger.session.ClientPromise;
 import io.daybook.ledger.session.Ensemble;
 import io.daybook.ledger.session.EntryLimit;
 import io.daybook.ledger.session.MetadataFailures;
+import io.daybook.ledger.session.ReachabilityCheck;
 import io.daybook.ledger.write.QuorumWriter;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.CasOutcome;
@@ -30,6 +31,9 @@ final class MetadataUpdater {
      */
     private static final Duration OUTAGE_GRACE = Duration.ofSeconds(15);
 
+    /** How long the result of {@link #checkForOutage} is used. */
+    private static final Duration CHECK_VALIDITY = Duration.ofSeconds(1);
+
     private final LedgerId ledger;
     private final AppendProtocol<?> protocol;
     private final ClientLoop clientLoop;
@@ -38,6 +42,8 @@ final class MetadataUpdater {
 
     // Whether the last request found the metadata store unreachable.
     private boolean storeUnavailable;
+    private boolean checking;
+    private @Nullable Deadline nextCheck;
     // When the last overdue or postponed write ended. A short outage need not suspend the session.
     private OptionalLong delayedWriteEndNanos = OptionalLong.empty();
 
@@ -113,6 +119,23 @@ final class MetadataUpdater {
     /** Returns whether a metadata outage has ended so recently that bookies may still be recovering from it. */
     boolean hadRecentOutage() {
         return isRecent(clientLoop.metadataResumedNanos()) || isRecent(delayedWriteEndNanos);
+    }
+
+    /**
+     * Returns true until a read has ended, and then retries the ensemble change. The session is suspended only some time after an outage has
+     * begun, and the read lasts that long (R46j).
+     */
+    boolean checkForOutage() {
+        if (!checking && (nextCheck == null || nextCheck.expired(loop.clock()))) {
+            checking = true;
+            Futures.whenDone(clientLoop.metadata().readLinearizable(ledger, loop), loop, (found, failure) -> {
+                checking = false;
+                storeUnavailable = isUnavailable(failure);
+                nextCheck = Deadline.after(loop.clock(), CHECK_VALIDITY);
+                loop.execute(() -> event.accept(protocol::onMembersRetry));
+            });
+        }
+        return checking;
     }
 
     private boolean isRecent(OptionalLong nanos) {

@@ -17,6 +17,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.RepairHint;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.digest.EntryDigest;
 import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.metadata.NewLedger;
@@ -28,6 +29,7 @@ import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.ClientPromise;
 import io.daybook.ledger.session.DecisionTrace;
 import io.daybook.ledger.session.LacAnnouncer;
+import io.daybook.ledger.session.ReachabilityCheck;
 import io.daybook.ledger.transport.UnreachableException;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
@@ -535,6 +537,25 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         return onLoop(protocol::repairHints);
     }
 
+    @Override
+    public CompletableFuture<Boolean> canAppend() {
+        return onLoop(this::checkMembers).thenCompose(result -> result);
+    }
+
+    private Promise<Boolean> checkMembers() {
+        Promise<Boolean> result = ClientPromise.of(loop);
+        if (isMetadataSuspended() && protocol.accepts()) {
+            Replication replication = metadata.replication();
+            new ReachabilityCheck(clientLoop, result)
+                    .start(
+                            metadata.lastFragment().bookies(),
+                            replication.ensemble() - replication.writeQuorum() + replication.ackQuorum());
+        } else {
+            result.complete(!isMetadataSuspended());
+        }
+        return result;
+    }
+
     private <T> CompletableFuture<T> onLoop(Supplier<T> query) {
         Promise<T> result = ClientPromise.of(loop);
         if (loop.inLoop()) {
@@ -718,9 +739,10 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public boolean mayAwaitMembers() {
+        boolean timeLeft = !members.hasRetriedFor(clientLoop.config().quarantine());
         return isMetadataSuspended()
-                ? !members.hasRetriedFor(clientLoop.config().quarantine())
-                : metadataUpdater.hadRecentOutage();
+                ? timeLeft
+                : metadataUpdater.hadRecentOutage() || (timeLeft && metadataUpdater.checkForOutage());
     }
 
     @Override

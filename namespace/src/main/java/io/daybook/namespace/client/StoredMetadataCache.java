@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,8 +160,13 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Map<StreamId, String>> streamsBeingRead(BiPredicate<StreamOwner, Boolean> owners) {
+    public CompletableFuture<Map<StreamId, String>> streamsBeingRead(Predicate<Optional<StreamOwner>> owners) {
         return lifecycle.call(() -> reads.beingRead(owners));
+    }
+
+    @Override
+    public CompletableFuture<Void> recoverIfOwnerless(StreamId stream) {
+        return lifecycle.call(() -> components.writers().recoverIfOwnerless(stream));
     }
 
     @Override

@@ -217,6 +217,15 @@ class BookieFailoverTest {
     }
 
     @Test
+    void waitsForMembersWhileTheMetadataStoreIsSilent() {
+        keep(3);
+        LedgerWriter writer = create();
+        node.metaStore().stall(HANG);
+
+        appendAcrossBreak(writer, 1, 0, 1);
+    }
+
+    @Test
     void reconnectsToMembersWhileANewFragmentIsBeingWritten() {
         keep(3);
         LedgerWriter writer = create();

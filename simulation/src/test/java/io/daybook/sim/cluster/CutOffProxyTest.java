@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyRanking;
@@ -21,6 +22,7 @@ import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
@@ -70,13 +72,7 @@ class CutOffProxyTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void givesUpAStreamThatItGetsAfterTheCut(boolean needsRecovery) {
-        String name = IntStream.range(0, 100)
-                .mapToObj(index -> "new" + index)
-                .filter(each -> ProxyRanking.sorted(each, List.of(owner.address(), other.address()))
-                        .get(0)
-                        .equals(owner.address()))
-                .findFirst()
-                .orElseThrow();
+        String name = preferredStream();
         world.await(client.create(name));
         if (needsRecovery) {
             StreamWriter writer = world.await(client.openWriter(name));
@@ -160,7 +156,58 @@ class CutOffProxyTest {
     }
 
     @Test
+    void movesAStreamThatNeedsMoreBookiesThanItsOwnerReaches() {
+        world.await(client.create(preferredStream(), StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 4))));
+        world.await(append(owner, preferredStream()));
+        cut(owner, 3);
+
+        CompletableFuture<Appended> append = append(owner, preferredStream());
+
+        assertThat(world.runUntil(append::isDone, Duration.ofSeconds(90))).isTrue();
+        assertThat(world.await(append).result().firstOffset()).isOne();
+    }
+
+    private String preferredStream() {
+        return IntStream.range(0, 100)
+                .mapToObj(index -> "new" + index)
+                .filter(each -> ProxyRanking.sorted(each, List.of(owner.address(), other.address()))
+                        .get(0)
+                        .equals(owner.address()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
     void acceptsAPositionInASegmentThatWasReleasedWithoutRecovery() {
+        releaseWithoutRecovery();
+
+        afterFailover(other.service().reads().resolve(CALLER, StreamRef.named("s"), StartPosition.offset(2)));
+        assertThat(world.await(client.describe("s")).owner()).isNull();
+    }
+
+    @Test
+    void reportsAFailedRecoveryOfAReleasedSegmentAsRetriable() {
+        releaseWithoutRecovery();
+        cluster.bookies().forEach(bookie -> bookie.node().kill());
+
+        assertThatThrownBy(() -> world.await(client.cache()
+                        .recoverIfOwnerless(world.await(client.open("s")).id())))
+                .isInstanceOf(StreamException.Unavailable.class)
+                .hasMessageContaining("cannot be recovered");
+    }
+
+    @Test
+    void recoversAReleasedSegmentForAReaderThatArrivesLater() {
+        releaseWithoutRecovery();
+
+        CompletableFuture<Void> read = follow().thenCompose(CutOffProxyTest::awaitRecord);
+
+        assertThat(world.runUntil(read::isDone, Duration.ofSeconds(6))).isTrue();
+        world.await(read);
+        assertThat(world.await(client.describe("s")).owner()).isNull();
+    }
+
+    private void releaseWithoutRecovery() {
         SimNode node = cluster.newNode("writer");
         StreamWriter writer =
                 world.await(world.await(cluster.connect(node)).namespace().openWriter("s", WriterOptions.takingOver()));
@@ -173,8 +220,6 @@ class CutOffProxyTest {
         StreamInfo released = world.await(client.describe("s"));
         assertThat(released.owner()).isNull();
         assertThat(released.tail()).isOne();
-
-        afterFailover(other.service().reads().resolve(CALLER, StreamRef.named("s"), StartPosition.offset(2)));
     }
 
     @ParameterizedTest

@@ -50,6 +50,36 @@ class MetadataOutageTest {
     }
 
     @Test
+    void rollsToASegmentOnFailedBookiesOnlyAfterTheOutage() {
+        world.await(namespace.create("s", SMALL_SEGMENTS.withReplication(new Replication(2, 2, 2))));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer);
+        List<BookieId> current =
+                cluster.ledgers().values().iterator().next().lastFragment().bookies();
+        while (world.await(namespace.describe("s")).segments().size() < 2) {
+            append(writer);
+        }
+        BookieId onlyInSuccessor = cluster.ledgers().values().stream()
+                .flatMap(ledger -> ledger.lastFragment().bookies().stream())
+                .filter(bookie -> !current.contains(bookie))
+                .findFirst()
+                .orElseThrow();
+        world.metadata().outage(true);
+        world.runFor(world.metadata().sessionTimeout().dividedBy(3));
+        cluster.bookie(onlyInSuccessor).node().kill();
+
+        for (int i = 0; i < 20; i++) {
+            append(writer);
+        }
+
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(10));
+        append(writer);
+        assertThat(world.await(namespace.describe("s")).segments().get(0).state())
+                .isEqualTo("CLOSED");
+    }
+
+    @Test
     void repeatsTheRollOfAnIdleSegmentUntilALedgerCanBeCreated() {
         LogStream stream = world.await(namespace.create("s"));
         append(world.await(namespace.openWriter("s")));

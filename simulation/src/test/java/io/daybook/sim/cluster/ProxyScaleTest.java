@@ -162,6 +162,26 @@ class ProxyScaleTest {
     }
 
     @Test
+    void releasesNoStreamForItsMemoryDuringAnOutage() {
+        start();
+        cluster.proxies().get(0).node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        write("s", 5);
+        world.metadata().outage(true);
+        StreamMemory memory = service().memory().streams();
+        while (memory.excessStreams() < 10) {
+            assertThat(memory.tryOwn()).isTrue();
+        }
+
+        world.runFor(Duration.ofSeconds(30));
+        assertThat(owned(cluster.proxies().get(1))).isEqualTo(5);
+
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(30));
+        assertThat(owned(cluster.proxies().get(1))).isZero();
+    }
+
+    @Test
     void refusesFurtherFollowersButKeepsMemoryForAppends() {
         start();
         write("s", 1);

@@ -12,7 +12,6 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
@@ -62,7 +61,6 @@ final class CachedStream {
     private final Set<Runnable> listeners = new LinkedHashSet<>(0);
 
     private @Nullable StreamMetadata metadata;
-    private @Nullable StreamOwner lastOwner;
     private long session;
     private long changes = 1;
     private long changesRead;
@@ -110,12 +108,6 @@ final class CachedStream {
     @Nullable
     StreamMetadata metadata() {
         return metadata;
-    }
-
-    /** Returns the current owner, or else the last one that this cache has seen, or null. */
-    @Nullable
-    StreamOwner lastOwner() {
-        return lastOwner;
     }
 
     /** Returns whether {@code snapshot} is the latest metadata that the watch has reported. */
@@ -177,7 +169,6 @@ final class CachedStream {
 
     private void update(StreamMetadata next) {
         metadata = next;
-        lastOwner = next.owner() == null ? lastOwner : next.owner();
         ledgers.update(next);
         onUpdate.accept(this);
     }

@@ -20,9 +20,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,7 +111,7 @@ public final class StreamCache implements AutoCloseable {
     }
 
     /** Finds the names of the streams that are being read, and have an open segment of one of {@code owners}. */
-    public Promise<Map<StreamId, String>> beingRead(BiPredicate<StreamOwner, Boolean> owners) {
+    public Promise<Map<StreamId, String>> beingRead(Predicate<Optional<StreamOwner>> owners) {
         Map<StreamId, String> found = new LinkedHashMap<>();
         return Async.forEach(
                         loops.of(0), shards, 1, shard -> Async.on(shard.loop, () -> shard.addBeingRead(owners, found)))
@@ -177,17 +178,16 @@ public final class StreamCache implements AutoCloseable {
             return entry.stream;
         }
 
-        Promise<Void> addBeingRead(BiPredicate<StreamOwner, Boolean> owners, Map<StreamId, String> into) {
+        Promise<Void> addBeingRead(Predicate<Optional<StreamOwner>> owners, Map<StreamId, String> into) {
             long now = loop.clock().nanos();
             for (Entry entry : entries.values()) {
                 StreamMetadata metadata = entry.stream.metadata();
-                StreamOwner owner = entry.stream.lastOwner();
+
                 boolean read = entry.stream.isInUse() || now - entry.stream.usedNanos() < RECENT_READ.toNanos();
                 if (read
                         && !entry.name.isEmpty()
                         && metadata != null
-                        && owner != null
-                        && owners.test(owner, metadata.owner() == null)
+                        && owners.test(Optional.ofNullable(metadata.owner()))
                         && !RestoreMutations.isHeld(metadata)
                         && !metadata.unended().isEmpty()) {
                     into.put(metadata.id(), entry.name);

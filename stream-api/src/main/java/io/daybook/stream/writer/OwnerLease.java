@@ -11,6 +11,8 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the owner of a stream may still acknowledge appends.
@@ -34,6 +36,7 @@ final class OwnerLease {
      */
     private static final int RENEWALS_PER_LEASE = 4;
 
+    private static final Logger LOG = LoggerFactory.getLogger(OwnerLease.class);
     private static final long RETRY_BACKOFF_NANOS = 1_000_000_000;
 
     /** A read also makes an idle writer check its ledger, which no watch covers. */
@@ -73,6 +76,7 @@ final class OwnerLease {
     private long confirmedNanos;
     private Loop.@Nullable Timer timer;
     private boolean ended;
+    private boolean expiryLogged;
     private long session;
     private int sharedRenewals;
 
@@ -100,7 +104,13 @@ final class OwnerLease {
     }
 
     /** Runs {@code then} after a renewal has made the lease valid again. It never runs if the lease ends first. */
-    void await(Runnable then) {
+    void await(String stream, Runnable then) {
+        if (!expiryLogged) {
+            expiryLogged = true;
+            LOG.warn(
+                    "stream={} acknowledges no appends until ZooKeeper responds, because its lease has expired (client.stream.owner-lease)",
+                    stream);
+        }
         waiting.add(then);
     }
 
@@ -126,6 +136,7 @@ final class OwnerLease {
 
     private void confirm(long nanos, Listener listener) {
         confirmedNanos = nanos;
+        expiryLogged = false;
         start(listener);
         while (isValid() && !waiting.isEmpty()) {
             waiting.remove().run();

@@ -5,12 +5,19 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.record.TailState;
 import java.util.ArrayList;
@@ -43,6 +50,31 @@ public final class OwnerlessRecovery {
         return Async.forEach(loop, openSegments, 1, run::recover)
                 .thenApply(done -> mutations.endAbandoned(
                         stream.epoch(), run.endings, run.tail, run.sealedOffset, clock.latestMillis()));
+    }
+
+    /** Reads a stream's metadata. If it has open segments and no owner, recovers them and stores the result. */
+    static Promise<Void> runIfNeeded(
+            StreamMetadataHandle handle, LedgerClient ledgers, WriterConfig settings, CheckedClock clock, Loop loop) {
+        return handle.read(Deadline.after(clock, settings.recoveryTimeout())).thenCompose(stream -> {
+            if (stream.owner() != null
+                    || stream.unended().isEmpty()
+                    || stream.state() == LifeState.DELETING
+                    || RestoreMutations.isHeld(stream)
+                    || !StreamMetadataFormat.writable(stream)) {
+                return loop.completed(null);
+            }
+            return run(stream, ledgers, settings.upkeep(), clock, loop)
+                    .thenCompose(ending ->
+                            handle.change(ending, Deadline.after(clock, settings.recoveryTimeout()), () -> true))
+                    .thenRun(() -> {})
+                    .recover(LedgerException.class, failure -> {
+                        throw new StreamException.Unavailable(
+                                StreamException.Outcome.NOT_APPLIED,
+                                "the open segment of stream %s cannot be recovered; check the bookies: %s"
+                                        .formatted(stream.name(), failure.getMessage()),
+                                failure);
+                    });
+        });
     }
 
     private Promise<Void> recover(SegmentInfo segment) {

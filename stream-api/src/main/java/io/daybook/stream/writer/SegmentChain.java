@@ -108,7 +108,7 @@ final class SegmentChain implements OwnerLease.Listener {
     // The step to run when the end marker in flight is stored; null if there is no end marker in flight.
     private @Nullable Runnable afterEndMarker;
     private @Nullable Successor successor;
-    // Whether a background task is creating a successor, or storing the end of the previous segment.
+    // Whether a background task is creating or checking a successor, or storing the end of the previous segment.
     private boolean metadataBusy;
     // The pending results of explicit roll() calls.
     private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
@@ -459,9 +459,9 @@ final class SegmentChain implements OwnerLease.Listener {
         Successor ready = successor;
         boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
         if (forced || segment.isFull(now)) {
-            if ((ready != null || !paused) && (forced || env.rollBudget().tryAcquire())) {
+            if (!paused && (forced || env.rollBudget().tryAcquire())) {
                 if (ready != null) {
-                    sendEnd(segment, ready, () -> switchThenUpdateMetadata(ready, segment));
+                    rollIfUsable(segment, ready);
                 } else {
                     awaitSuccessor(ledgers.create());
                 }
@@ -471,6 +471,21 @@ final class SegmentChain implements OwnerLease.Listener {
         } else if (ready == null && !paused && segment.isHalfFull(now)) {
             awaitSuccessor(ledgers.prepare());
         }
+    }
+
+    /** During a metadata outage, a successor whose bookies have failed could not be repaired. Appends continue during the check. */
+    private void rollIfUsable(SegmentWriter segment, Successor ready) {
+        metadataBusy = true;
+        Futures.whenDone(ready.ledger().canAppend(), loop, (usable, failure) -> {
+            if (Boolean.TRUE.equals(usable) && state == State.WRITING && !closing) {
+                metadataBusy = false;
+                sendEnd(segment, ready, () -> switchThenUpdateMetadata(ready, segment));
+            } else {
+                LOG.debug("stream={} postpones the roll to its prepared segment", env.name(), failure);
+                rollPausedUntil = loop.clock().nanos() + ROLL_RETRY_NANOS;
+                onMetadataIdle();
+            }
+        });
     }
 
     private void onNewConfig() {

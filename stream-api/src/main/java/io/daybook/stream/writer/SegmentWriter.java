@@ -471,7 +471,7 @@ final class SegmentWriter {
         if (awaitingLease == 0 && env.lease().isValid()) {
             commitOldest();
         } else if (awaitingLease++ == 0) {
-            env.lease().await(this::commitAwaitingLease);
+            env.lease().await(env.name(), this::commitAwaitingLease);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.daybook.stream.writer;
 
 import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
@@ -38,6 +39,7 @@ import org.slf4j.LoggerFactory;
 public final class StreamWriters {
     private static final Logger LOG = LoggerFactory.getLogger(StreamWriters.class);
     private static final Duration CLOCK_AHEAD_MAX = Duration.ofMinutes(5);
+    private static final Duration RECOVERY_BACKOFF = Duration.ofSeconds(15);
     private static final String CUT_OFF = "this process cannot reach the bookies";
 
     private final StreamMetadataStore store;
@@ -58,6 +60,8 @@ public final class StreamWriters {
     // The streams of the open writers that are bound to a name.
     private final ConcurrentHashMap<String, StreamId> boundStreams = new ConcurrentHashMap<>();
     private final Set<SegmentAcquisition> acquisitions = Collections.synchronizedSet(new LinkedHashSet<>());
+    // Each entry is confined to the loop of its stream.
+    private final ConcurrentHashMap<StreamId, Promise<Void>> ownerlessRecoveries = new ConcurrentHashMap<>();
     private volatile boolean cutOff;
 
     /**
@@ -98,6 +102,26 @@ public final class StreamWriters {
             List.copyOf(acquisitions).forEach(acquisition -> acquisition.giveUp(CUT_OFF));
             writers.values().forEach(writer -> writer.giveUp(CUT_OFF));
         }
+    }
+
+    /** Runs an {@link OwnerlessRecovery} if the stream needs one. Callers share it while it runs, and for a backoff if it fails. */
+    public Promise<Void> recoverIfOwnerless(StreamId stream) {
+        Loop loop = loops.of(stream.value());
+        return Async.on(loop, () -> {
+            Promise<Void> running = ownerlessRecoveries.get(stream);
+            if (running == null) {
+                running = OwnerlessRecovery.runIfNeeded(
+                        new StreamMetadataHandle(store, stream, loop), ledgers, settings, clock, loop);
+                ownerlessRecoveries.put(stream, running);
+                Futures.whenDone(
+                        running,
+                        loop,
+                        (done, failure) -> loop.schedule(
+                                failure == null ? 0 : RECOVERY_BACKOFF.toNanos(),
+                                () -> ownerlessRecoveries.remove(stream)));
+            }
+            return running.copy();
+        });
     }
 
     /** Returns the committed tail of {@code stream} if this client has a writer open for it, and otherwise 0. */

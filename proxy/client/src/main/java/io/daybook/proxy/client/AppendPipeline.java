@@ -276,8 +276,8 @@ final class AppendPipeline {
         detach();
         stalled.requests.onError(Status.CANCELLED.asRuntimeException());
         router.onStall(stalled.proxy, stalled.avoidedUrl, retries.timeLeft());
-        String message =
-                "the proxy at %s did not respond within %s".formatted(stalled.proxy.url(), Durations.format(waited));
+        String message = "the proxy at %s did not respond within %s; check that proxy, ZooKeeper and the bookies"
+                .formatted(stalled.proxy.url(), Durations.format(waited));
         onFailure(new StreamException.Unavailable(Outcome.UNKNOWN, message, null), false, stalled.proxy);
         listener.onProgress();
     }

@@ -26,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A reader that follows a stream over a read session. When the session fails, the reader continues at the same offset
@@ -40,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * the loop.
  */
 final class ProxyReader implements StreamReader {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyReader.class);
+
     /** How many responses, of about 256 KiB each, are read ahead. */
     private static final int CHUNKS_AHEAD = 4;
 
@@ -253,6 +257,8 @@ final class ProxyReader implements StreamReader {
             queryingTail = false;
             if (queryFailure == null) {
                 queriedTail = tail;
+            } else {
+                LOG.debug("cannot query the tail of stream {}: {}", stream.name(), queryFailure.getMessage());
             }
         });
     }

@@ -20,7 +20,7 @@ final class OpenBackoff {
     private final Clock clock;
     private final TreeMap<String, Entry> entries = new TreeMap<>();
 
-    private record Entry(long id, long untilNanos, long nanos, String reason) {}
+    private record Entry(long id, long untilNanos, long nanos, String reason, boolean unavailable) {}
 
     OpenBackoff(Clock clock) {
         this.clock = clock;
@@ -31,10 +31,28 @@ final class OpenBackoff {
         if (failure instanceof StreamException known && needsBackoff(known.code())) {
             Entry last = entries.get(stream);
             long nanos = last == null ? INITIAL_NANOS : Math.min(BACKOFF_NANOS_MAX, last.nanos() * 2);
-            entries.put(stream, new Entry(id, clock.nanos() + nanos, nanos, String.valueOf(known.getMessage())));
+            entries.put(
+                    stream,
+                    new Entry(
+                            id,
+                            clock.nanos() + nanos,
+                            nanos,
+                            String.valueOf(known.getMessage()),
+                            known instanceof StreamException.Unavailable));
         } else {
             entries.remove(stream);
         }
+    }
+
+    /** Records that a stream's writer has given up. The next attempt is not delayed. */
+    void recordWriterFailure(String stream, long id) {
+        entries.put(stream, new Entry(id, clock.nanos(), INITIAL_NANOS / 2, "", true));
+    }
+
+    /** Returns whether this proxy has recently failed to open or to write the stream, with Unavailable. */
+    boolean hasFailed(String stream, long id) {
+        Entry entry = entries.get(stream);
+        return entry != null && entry.id() == id && entry.unavailable();
     }
 
     private static boolean needsBackoff(StreamException.Code code) {

@@ -19,12 +19,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The streams of one loop that this proxy owns or is acquiring, by name. This class acquires, hands over and releases
@@ -33,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to its {@link #loop}.
  */
 final class OwnershipTable {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnershipTable.class);
+
     /** How long a stream must have had no request before it is released to a direct writer that asks for it. */
     private static final Duration YIELD_IDLE_TIME = Duration.ofSeconds(1);
 
@@ -41,6 +47,9 @@ final class OwnershipTable {
 
     /** How many streams one search for idle ones looks at. */
     private static final int EVICTION_STEPS_MAX = 64;
+
+    /** How many idle streams are checked at a time. With more, the checks could time out. */
+    private static final int IDLE_CHECKS_MAX = 512;
 
     private final Namespace namespace;
     private final String self;
@@ -58,6 +67,9 @@ final class OwnershipTable {
 
     /** The released streams whose writers are still closing. A new acquisition of the same name waits for the close. */
     private final TreeMap<String, Promise<Void>> closing = new TreeMap<>();
+
+    /** The idle streams for which {@link #releaseUnlessOutage} is running. */
+    private final Set<OwnedStream> checking = new LinkedHashSet<>();
 
     private long measuredNanos;
     private long bytesPerSecond;
@@ -206,9 +218,11 @@ final class OwnershipTable {
      * stream, and fails with Owned if another process owns it.
      */
     private Promise<Void> offerToPreferredProxies(Target target, OwnedStream stream) {
+        // After a failure, another proxy may reach the bookies that this one does not.
+        boolean othersFirst = draining || openBackoff.hasFailed(stream.name, stream.id);
         List<String> preferred = stream.state != State.OFFERING
                 ? List.of()
-                : draining ? placement.othersFor(stream.name) : placement.preferredToSelf(stream.name);
+                : othersFirst ? placement.othersFor(stream.name) : placement.preferredToSelf(stream.name);
         List<String> reachable = preferred.stream()
                 .filter(proxy -> !proxy.equals(target.unreachableProxy()))
                 .toList();
@@ -256,7 +270,12 @@ final class OwnershipTable {
         writer.onReleaseRequested(() -> loop.run(() -> releaseIfIdle(stream, YIELD_IDLE_TIME)));
         writer.onNameLost(() -> release(stream));
         runWaiters(stream);
-        loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> onWriterEnded(stream));
+        loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> {
+            if (lost instanceof StreamException.Unavailable) {
+                openBackoff.recordWriterFailure(stream.name, stream.id);
+            }
+            onWriterEnded(stream);
+        });
         if (closed) {
             release(stream);
         } else if (draining && stream.state == State.OWNED) {
@@ -361,18 +380,20 @@ final class OwnershipTable {
      * second: releasing a busy stream would only add segments.
      */
     private void releaseExcess(long countMax) {
-        for (long count = Math.min(countMax, memory.excessStreams() - closing.size()); count > 0; count--) {
+        for (long count = Math.min(countMax, memory.excessStreams() - closing.size() - checking.size());
+                count > 0;
+                count--) {
             List<OwnedStream> sample =
                     byId.values().stream().limit(EVICTION_STEPS_MAX).toList();
             OwnedStream oldest = sample.stream()
-                    .filter(stream -> isIdle(stream, YIELD_IDLE_TIME))
+                    .filter(stream -> isIdle(stream, YIELD_IDLE_TIME) && !checking.contains(stream))
                     .min(Comparator.comparingLong(stream -> stream.lastUsedNanos))
                     .orElse(null);
             sample.forEach(stream -> byId.put(stream.id, byId.remove(stream.id)));
             if (oldest == null) {
                 return;
             }
-            release(oldest);
+            releaseUnlessOutage(oldest, YIELD_IDLE_TIME);
         }
     }
 
@@ -390,22 +411,31 @@ final class OwnershipTable {
         openBackoff.removeExpired();
         long now = loop.clock().nanos();
         byId.values().stream()
-                .filter(stream -> isIdle(stream, idleTimeout) && now - stream.idleCheckNanos >= idleTimeout.toNanos())
+                .filter(stream -> isIdle(stream, idleTimeout)
+                        && now - stream.idleCheckNanos >= idleTimeout.toNanos()
+                        && !checking.contains(stream))
+                .limit(Math.max(0, IDLE_CHECKS_MAX - checking.size()))
                 .toList()
                 .forEach(stream -> releaseUnlessOutage(stream, idleTimeout));
         releaseExcess(EVICTION_STEPS_MAX);
     }
 
-    /** Keeps an idle stream for another timeout if it could not be written again after its release. */
+    /** Releases an idle stream, unless it could not be written again afterwards. */
     private void releaseUnlessOutage(OwnedStream stream, Duration idleTimeout) {
         stream.idleCheckNanos = loop.clock().nanos();
-        loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
-                .recover(StreamException.class, failure -> !(failure instanceof StreamException.Unavailable))
-                .thenAccept(releasable -> {
-                    if (releasable) {
-                        releaseIfIdle(stream, idleTimeout);
-                    }
-                });
+        checking.add(stream);
+        Promise<Boolean> check = loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
+                .recover(StreamException.class, failure -> !(failure instanceof StreamException.Unavailable));
+        Futures.whenDone(check, loop, (releasable, failure) -> {
+            checking.remove(stream);
+            if (releasable == null) {
+                LOG.warn("cannot check whether the idle stream {} can be released", stream.name, failure);
+            } else if (releasable) {
+                releaseIfIdle(stream, idleTimeout);
+            } else {
+                LOG.debug("the idle stream {} stays until the metadata store and enough bookies respond", stream.name);
+            }
+        });
     }
 
     private void releaseIfIdle(OwnedStream stream, Duration idleTime) {

@@ -8,15 +8,19 @@ import io.daybook.base.time.Deadline;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds a new owner for the streams of failed proxies that this proxy's clients read. Their last acknowledged records could otherwise stay
+ * Recovers the streams that this proxy's clients read, if their proxy has failed or their writer has given up. Their last acknowledged records could otherwise stay
  * invisible until the next append. Streams without readers and writers are left to the janitor.
  *
  * <p>Thread safety: confined to the main loop, except {@link #start} and {@link #close}.
@@ -41,6 +45,8 @@ final class RecoveryForReaders {
     private final OwnershipTables tables;
     private final Loop loop;
     private final PeriodicTask scans;
+    // Separate, so that streams which cannot be recovered do not delay a failover.
+    private final PeriodicTask ownerlessScans;
     private Deadline failoverEnd;
 
     RecoveryForReaders(Namespace namespace, RegisteredProxies registered, OwnershipTables tables, Loop loop) {
@@ -54,6 +60,11 @@ final class RecoveryForReaders {
                 "the recovery of streams for their readers",
                 () -> failoverEnd.expired(loop.clock()) ? INTERVAL : FAILOVER_INTERVAL,
                 this::scan);
+        this.ownerlessScans = new PeriodicTask(
+                loop,
+                "the recovery of released streams for their readers",
+                INTERVAL,
+                () -> forStreamsBeingRead(Optional::isEmpty, this::recoverOwnerless));
     }
 
     void start() {
@@ -64,25 +75,43 @@ final class RecoveryForReaders {
             }
         });
         scans.start(INTERVAL);
+        ownerlessScans.start(INTERVAL);
     }
 
     void close() {
         scans.close();
+        ownerlessScans.close();
     }
 
     private Promise<Void> scan() {
-        return loop.<Map<StreamId, String>>adopt(namespace.cache().streamsBeingRead(this::needsRecovery))
-                .thenCompose(streams -> Async.forEach(loop, streams.entrySet(), PARALLELISM, stream -> {
-                    Target target = Target.named(stream.getValue())
-                            .withId(stream.getKey().value());
-                    OwnershipTable table = tables.of(target.id());
-                    return Async.on(table.loop(), () -> acquire(table, target));
-                }));
+        return forStreamsBeingRead(owner -> owner.filter(this::isFailedProxy).isPresent(), target -> {
+            OwnershipTable table = tables.of(target.id());
+            return Async.on(table.loop(), () -> acquire(table, target));
+        });
     }
 
-    /** A proxy releases a stream with an open segment if it has given up during an outage of the bookies. */
-    private boolean needsRecovery(StreamOwner lastOwner, boolean released) {
-        return Redirects.isProxy(lastOwner.address()) && (released || !registered.contains(lastOwner.instanceId()));
+    private Promise<Void> forStreamsBeingRead(
+            Predicate<Optional<StreamOwner>> owners, Function<Target, Promise<Void>> recovery) {
+        return loop.<Map<StreamId, String>>adopt(namespace.cache().streamsBeingRead(owners))
+                .thenCompose(streams -> Async.forEach(
+                        loop,
+                        streams.entrySet(),
+                        PARALLELISM,
+                        stream -> recovery.apply(Target.named(stream.getValue())
+                                .withId(stream.getKey().value()))));
+    }
+
+    private boolean isFailedProxy(StreamOwner owner) {
+        return Redirects.isProxy(owner.address()) && !registered.contains(owner.instanceId());
+    }
+
+    /** A writer that gives up leaves an open segment. The stream is not acquired, because a direct writer may return to it. */
+    private Promise<Void> recoverOwnerless(Target target) {
+        return loop.<Void>adopt(namespace.cache().recoverIfOwnerless(new StreamId(target.id())))
+                .recover(StreamException.class, failure -> {
+                    LOG.debug("stream {} was not recovered: {}", target.name(), failure.getMessage());
+                    return null;
+                });
     }
 
     private static Promise<Void> acquire(OwnershipTable table, Target target) {

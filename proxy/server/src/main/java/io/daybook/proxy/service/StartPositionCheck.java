@@ -35,35 +35,44 @@ final class StartPositionCheck {
 
     /** Compares an offset with the uncached tail, and then with that of the owning proxy. Fails with Deleted or Unavailable. */
     CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
-        return namespace.stream(stream.name(), stream.id(), OptionalLong.empty())
-                .describe()
-                .thenCompose(info -> offset > info.tail() && proxyCanConfirmTail(info)
+        LogStream uncached = namespace.stream(stream.name(), stream.id(), OptionalLong.empty());
+        return uncached.describe()
+                .thenCompose(info -> offset > info.tail() && isAbandoned(info)
+                        ? retriable(info, namespace.cache().recoverIfOwnerless(info.id()))
+                                .thenCompose(recovered -> uncached.describe())
+                        : CompletableFuture.completedFuture(info))
+                .thenCompose(info -> offset > info.tail() && isOwnedByProxy(info)
                         ? ownerTail(info)
                         : CompletableFuture.completedFuture(info.tail()))
                 .thenApply(tail -> offset > tail);
     }
 
-    /** An owner that gives up releases the stream with an open segment, which the next owner recovers. */
-    private static boolean proxyCanConfirmTail(StreamInfo stream) {
+    /** An owner that gives up releases the stream with an open segment. */
+    private static boolean isAbandoned(StreamInfo stream) {
+        return stream.owner() == null && stream.segments().stream().anyMatch(segment -> segment.endOffset() < 0);
+    }
+
+    private static boolean isOwnedByProxy(StreamInfo stream) {
         StreamOwner owner = stream.owner();
-        return owner == null
-                ? stream.segments().stream().anyMatch(segment -> segment.endOffset() < 0)
-                : Redirects.isProxy(owner.address());
+        return owner != null && Redirects.isProxy(owner.address());
     }
 
     /** If the owner has failed, this request recovers the stream. */
     private CompletableFuture<Long> ownerTail(StreamInfo stream) {
-        return writes.tail(CALLER, StreamRef.of(stream.name(), stream.id()))
-                .thenApply(TailInfo::tail)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        Futures.cause(failure) instanceof StreamException refusal
-                                        && !(refusal instanceof StreamException.Deleted)
-                                ? new StreamException.Unavailable(
-                                        Outcome.NOT_APPLIED,
-                                        "cannot check the position with the owner of stream %s; retry the request: %s"
-                                                .formatted(stream.name(), refusal.getMessage()),
-                                        refusal)
-                                : failure));
+        return retriable(stream, writes.tail(CALLER, StreamRef.of(stream.name(), stream.id())))
+                .thenApply(TailInfo::tail);
+    }
+
+    private static <T> CompletableFuture<T> retriable(StreamInfo stream, CompletableFuture<T> step) {
+        return step.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                Futures.cause(failure) instanceof StreamException refusal
+                                && !(refusal instanceof StreamException.Deleted)
+                        ? new StreamException.Unavailable(
+                                Outcome.NOT_APPLIED,
+                                "cannot check the position against the tail of stream %s; retry the request: %s"
+                                        .formatted(stream.name(), refusal.getMessage()),
+                                refusal)
+                        : failure));
     }
 
     /**

@@ -104,7 +104,9 @@ final class GroupLogBalancer {
                         namespace.canOpenSegment(move.ownership().stream().id()))
                 .recover(StreamException.Unavailable.class, outage -> false)
                 .thenAccept(movable -> {
-                    if (movable && choose().equals(Optional.of(move))) {
+                    if (!movable) {
+                        LOG.debug("the group streams stay until the metadata store and enough bookies respond");
+                    } else if (choose().equals(Optional.of(move))) {
                         release(move);
                     }
                 });

@@ -1,4 +1,4 @@
-package io.daybook.ledger.client;
+package io.daybook.ledger.session;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
@@ -7,7 +7,6 @@ import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Tag;
-import io.daybook.ledger.session.ClientLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,14 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether a number of writable bookies respond. Fewer suffice if no others are registered, and
- * read-only ones count if none is writable.
+ * Finds out whether enough bookies respond promptly.
  *
  * <p>Thread safety: confined to the loop.
  */
-final class ReachabilityCheck {
+public final class ReachabilityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ReachabilityCheck.class);
-    static final int USUAL_ENSEMBLE = 3;
+    public static final int USUAL_ENSEMBLE = 3;
 
     /** After this time, all other bookies are asked too. */
     private static final Duration HEDGE_DELAY = Duration.ofMillis(500);
@@ -34,14 +32,19 @@ final class ReachabilityCheck {
     private final Promise<Boolean> result;
     private int missing;
 
-    ReachabilityCheck(ClientLoop clientLoop, Promise<Boolean> result) {
+    public ReachabilityCheck(ClientLoop clientLoop, Promise<Boolean> result) {
         this.clientLoop = clientLoop;
         this.result = result;
     }
 
-    void start(int responses) {
+    /** Asks writable bookies. Fewer suffice if no others are registered, and read-only ones count if none is writable. */
+    public void start(int responses) {
         List<BookieId> bookies = leastSilentFirst();
-        int needed = Math.min(responses, bookies.size());
+        start(bookies, Math.min(responses, bookies.size()));
+    }
+
+    /** Asks {@code bookies}, of which {@code needed} must respond. */
+    public void start(List<BookieId> bookies, int needed) {
         missing = needed;
         bookies.subList(0, needed).forEach(this::ask);
         Async.delay(result.loop(), HEDGE_DELAY).thenRun(() -> {
