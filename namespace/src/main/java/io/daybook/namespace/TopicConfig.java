@@ -3,16 +3,31 @@ package io.daybook.namespace;
 import io.daybook.base.Internal;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a topic.
  *
  * @param stream the configuration of the partitions, whose retention applies only if {@code cleanup} allows it
  * @param cleanup whether retention deletes records
+ * @param declared Kafka's topic configs as a client has set them. A value is outdated if the setting of the stream that
+ *     it determines was changed by other means. Only partition 0 stores these configs.
+ * @param replicationFactor the number of replicas that a Kafka client has requested, which does not affect storage
  * @hidden
  */
 @Internal
-public record TopicConfig(StreamConfig stream, Cleanup cleanup) {
+public record TopicConfig(StreamConfig stream, Cleanup cleanup, Map<String, String> declared, int replicationFactor) {
+
+    public TopicConfig {
+        declared = Map.copyOf(declared);
+    }
+
+    /** Creates a configuration in which a Kafka client has set nothing. */
+    public TopicConfig(StreamConfig stream, Cleanup cleanup) {
+        this(stream, cleanup, Map.of(), 1);
+    }
 
     /**
      * Kafka's cleanup policies. Streams are never compacted: each key keeps all its values until retention deletes them.
@@ -23,11 +38,32 @@ public record TopicConfig(StreamConfig stream, Cleanup cleanup) {
         DELETE,
         /** Suspends the retention, because the last value of each key must be kept. */
         COMPACT,
-        COMPACT_AND_DELETE
+        COMPACT_AND_DELETE,
+        /** The empty policy, which suspends the retention and keeps every record. */
+        NONE
     }
 
     /** Returns the configuration that the streams of the partitions have. */
     public StreamConfig effective() {
-        return cleanup == Cleanup.COMPACT ? stream.withRetention(Retention.FOREVER) : stream;
+        return cleanup == Cleanup.COMPACT || cleanup == Cleanup.NONE ? stream.withRetention(Retention.FOREVER) : stream;
+    }
+
+    public TopicConfig withStream(StreamConfig next) {
+        return new TopicConfig(next, cleanup, declared, replicationFactor);
+    }
+
+    public TopicConfig withCleanup(Cleanup next) {
+        return new TopicConfig(stream, next, declared, replicationFactor);
+    }
+
+    public TopicConfig withReplicationFactor(int next) {
+        return new TopicConfig(stream, cleanup, declared, next);
+    }
+
+    /** Returns a copy in which a config is declared with a value, or is not declared if the value is null. */
+    public TopicConfig withDeclared(String name, @Nullable String value) {
+        Map<String, String> next = new TreeMap<>(declared);
+        next.compute(name, (same, old) -> value);
+        return new TopicConfig(stream, cleanup, next, replicationFactor);
     }
 }

@@ -6,6 +6,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.TopicCleanup;
+import java.util.Map;
 
 /** Converts the configuration of a topic to and from the metadata of a partition. */
 final class TopicConfigFormat {
@@ -16,24 +17,30 @@ final class TopicConfigFormat {
                 TopicMetadata.requestedConfig(partition),
                 switch (TopicMetadata.cleanup(partition)) {
                     case CLEANUP_DELETE -> Cleanup.DELETE;
-                    case CLEANUP_COMPACT -> Cleanup.COMPACT;
+                    case CLEANUP_COMPACT -> TopicMetadata.hasEmptyPolicy(partition) ? Cleanup.NONE : Cleanup.COMPACT;
                     case CLEANUP_COMPACT_AND_DELETE -> Cleanup.COMPACT_AND_DELETE;
                     case UNRECOGNIZED ->
                         throw new StreamException.Unsupported(
                                 "stream '%s' has a cleanup policy of a later release; upgrade this process"
                                         .formatted(partition.name()),
                                 null);
-                });
+                },
+                TopicMetadata.declaredConfigs(partition),
+                TopicMetadata.replicationFactor(partition));
     }
 
     static StreamMetadata write(StreamMetadata partition, TopicConfig config) {
+        // A copy of the configs in each partition could exceed the size of the transaction that creates the topic.
+        Map<String, String> declared = TopicMetadata.partition(partition) == 0 ? config.declared() : Map.of();
         return TopicMetadata.configured(
-                partition,
+                TopicMetadata.declared(
+                        partition, declared, config.replicationFactor(), config.cleanup() == Cleanup.NONE),
                 config.effective(),
                 config.stream(),
                 switch (config.cleanup()) {
                     case DELETE -> TopicCleanup.CLEANUP_DELETE;
-                    case COMPACT -> TopicCleanup.CLEANUP_COMPACT;
+                    // Earlier releases reject an unknown policy, and keep every record under this one.
+                    case COMPACT, NONE -> TopicCleanup.CLEANUP_COMPACT;
                     case COMPACT_AND_DELETE -> TopicCleanup.CLEANUP_COMPACT_AND_DELETE;
                 });
     }

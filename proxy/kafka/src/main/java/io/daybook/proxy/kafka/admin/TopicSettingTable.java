@@ -183,6 +183,7 @@ final class TopicSettingTable {
     private static String cleanup(TopicConfig topic) {
         // Kafka Connect refuses to start unless its topics report exactly "compact".
         return switch (topic.cleanup()) {
+            case NONE -> "";
             case DELETE -> "delete";
             case COMPACT -> "compact";
             case COMPACT_AND_DELETE -> "compact,delete";

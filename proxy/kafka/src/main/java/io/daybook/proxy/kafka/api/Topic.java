@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.api;
 
+import io.daybook.namespace.TopicConfig;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
@@ -14,10 +15,46 @@ import org.jspecify.annotations.Nullable;
  * @param id the id that Kafka clients see
  * @param config the configuration of partition 0, which the other partitions share
  * @param partitions the partitions, by index
+ * @param settings the configuration as Kafka clients have set it
  */
-public record Topic(String name, Uuid id, StreamConfig config, List<Partition> partitions) {
+public record Topic(String name, Uuid id, StreamConfig config, List<Partition> partitions, TopicConfig settings) {
+    public static final String MAX_MESSAGE_BYTES = "max.message.bytes";
+    public static final String TIMESTAMP_TYPE = "message.timestamp.type";
+
+    private static final long RECORD_BYTES_MAX = 4 << 20;
+
     /** The upper half of every topic id: "Daybook" in ASCII. */
     private static final long ID_PREFIX = 0x44_61_79_62_6F_6F_6B_00L;
+
+    /** Creates a topic in which a Kafka client has set nothing. */
+    public Topic(String name, Uuid id, StreamConfig config, List<Partition> partitions) {
+        this(name, id, config, partitions, new TopicConfig(config, TopicConfig.Cleanup.DELETE));
+    }
+
+    /** Returns the record size limit that a stream gets for a value of {@code max.message.bytes}. */
+    public static long recordSizeFor(long maxMessageBytes) {
+        return Math.max(1, Math.min(maxMessageBytes, RECORD_BYTES_MAX));
+    }
+
+    /** Returns {@code max.message.bytes} as it was set, or the stream's record size limit if that was set later. */
+    public long maxMessageBytes() {
+        long recordSize = config.recordSizeMax().bytes();
+        String declared = settings.declared().get(MAX_MESSAGE_BYTES);
+        long bytes = declared == null ? recordSize : Long.parseLong(declared.trim());
+        return recordSizeFor(bytes) == recordSize ? bytes : recordSize;
+    }
+
+    /** Returns whether {@code cleanup.policy} includes {@code compact}. */
+    public boolean compacted() {
+        return settings.cleanup() == TopicConfig.Cleanup.COMPACT
+                || settings.cleanup() == TopicConfig.Cleanup.COMPACT_AND_DELETE;
+    }
+
+    /** Returns whether new records get the time of their append instead of the producer's timestamp. */
+    public boolean logAppendTime() {
+        return !config.eventTimes()
+                || settings.declared().getOrDefault(TIMESTAMP_TYPE, "").trim().equals("LogAppendTime");
+    }
 
     /** Returns the id of the topic whose partition 0 is {@code stream}. */
     public static Uuid idOf(StreamId stream) {

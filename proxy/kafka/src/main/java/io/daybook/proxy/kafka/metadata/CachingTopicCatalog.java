@@ -258,7 +258,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 info.partitions().stream()
                         .map(partition -> toPartition(
                                 partition.index(), StreamRef.of(partition.stream(), partition.id()), partition.owner()))
-                        .toList());
+                        .toList(),
+                info.config());
     }
 
     private static Topic.Partition toPartition(int index, StreamRef stream, @Nullable StreamOwner owner) {
@@ -482,7 +483,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             if (failure != null
                     || known == null
                     || first.partitionCount() != known.partitions().size()
-                    || !first.config().effective().equals(known.config())) {
+                    || !first.config().equals(known.settings())) {
                 cached.invalidate();
             } else {
                 StreamOwner owner = first.owner();
@@ -500,7 +501,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         }
         List<Topic.Partition> all = new ArrayList<>(topic.partitions());
         all.set(index, toPartition(index, before.stream(), owner));
-        return new Topic(topic.name(), topic.id(), topic.config(), Collections.unmodifiableList(all));
+        return new Topic(topic.name(), topic.id(), topic.config(), Collections.unmodifiableList(all), topic.settings());
     }
 
     @Override
