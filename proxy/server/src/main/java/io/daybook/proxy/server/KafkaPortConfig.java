@@ -1,7 +1,9 @@
 package io.daybook.proxy.server;
 
 import io.daybook.base.config.ConfigSection;
+import io.daybook.base.error.Check;
 import io.daybook.base.seam.HostPort;
+import io.daybook.namespace.Topics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,10 +13,24 @@ import org.jspecify.annotations.Nullable;
  * @param advertised the address that the port advertises to clients, or null for the proxy's advertised host and the
  *     bound port
  * @param autoCreate whether a request for the metadata of a missing topic may create the topic
+ * @param defaultPartitions the number of partitions of a topic that is created automatically or without a number
  */
-public record KafkaPortConfig(int port, @Nullable HostPort advertised, boolean autoCreate) {
+public record KafkaPortConfig(int port, @Nullable HostPort advertised, boolean autoCreate, int defaultPartitions) {
     /** Opens no port. */
     public static final KafkaPortConfig OFF = at(-1);
+
+    public KafkaPortConfig {
+        Check.argument(
+                defaultPartitions >= 1 && defaultPartitions <= Topics.PARTITIONS_MAX,
+                "the default number of partitions is %s but must be 1 to %s",
+                defaultPartitions,
+                Topics.PARTITIONS_MAX);
+    }
+
+    /** Creates settings with one partition by default. The parameters are the components of this record. */
+    public KafkaPortConfig(int port, @Nullable HostPort advertised, boolean autoCreate) {
+        this(port, advertised, autoCreate, 1);
+    }
 
     /** Returns the default settings for a port. */
     public static KafkaPortConfig at(int port) {
@@ -35,6 +51,6 @@ public record KafkaPortConfig(int port, @Nullable HostPort advertised, boolean a
         } catch (IllegalArgumentException malformed) {
             section.problem("advertised", "is '%s', but must be HOST:PORT".formatted(advertised));
         }
-        return new KafkaPortConfig(port, address, section.bool("auto-create", true));
+        return new KafkaPortConfig(port, address, section.bool("auto-create", true), section.integer("default-partitions", 1, 1, Topics.PARTITIONS_MAX));
     }
 }

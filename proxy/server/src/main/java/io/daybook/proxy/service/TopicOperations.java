@@ -45,19 +45,19 @@ public final class TopicOperations {
     }
 
     /**
-     * Creates a missing topic that a client has used, with one partition and the default configuration.
+     * Creates a missing topic that a client has used, with the default configuration.
      *
      * <p>Fails with NotFound during a restore. The topic may then exist under another name, and an empty one would reuse its
      * offsets and replace those of its consumer groups.
      */
-    public CompletableFuture<TopicInfo> create(Caller caller, String name) {
+    public CompletableFuture<TopicInfo> create(Caller caller, String name, int partitions) {
         return dispatcher.run(
                 caller,
                 Action.CREATE,
                 name,
                 cleanup -> refuseDuringRestore(name)
                         .thenCompose(permitted -> defaults())
-                        .thenCompose(config -> topics().create(name, 1, config)));
+                        .thenCompose(config -> topics().create(name, partitions, config)));
     }
 
     private CompletableFuture<Void> refuseDuringRestore(String name) {

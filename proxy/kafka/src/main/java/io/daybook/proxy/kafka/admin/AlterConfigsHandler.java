@@ -3,31 +3,41 @@ package io.daybook.proxy.kafka.admin;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
 import io.daybook.stream.StreamException;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.AlterConfigsResponse;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
-/** Serves IncrementalAlterConfigs for topics. Deleting a config restores the current default of the namespace. */
+/**
+ * Serves IncrementalAlterConfigs and AlterConfigs for topics. Deleting a config restores the current default of the
+ * namespace.
+ */
 final class AlterConfigsHandler implements ApiHandler {
     private final TopicOperations topics;
     private final TopicCatalog catalog;
@@ -41,24 +51,62 @@ final class AlterConfigsHandler implements ApiHandler {
     public CompletableFuture<IncrementalAlterConfigsResponse> handle(KafkaRequest request) {
         IncrementalAlterConfigsRequestData data =
                 request.message(IncrementalAlterConfigsRequest.class).data();
-        CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
-        return RequestItems.serveDistinct(
-                        data.resources(),
-                        resource -> List.of(resource.resourceType(), resource.resourceName()),
-                        resource -> {
-                            check(request.caller(), resource);
-                            return defaults.thenCompose(
-                                    config -> alter(request.caller(), resource, config, data.validateOnly()));
-                        },
-                        (resource, failure) -> result(resource, AdminErrors.of(failure, Errors.INVALID_CONFIG)))
+        return alterAll(request.caller(), data.resources(), false, data.validateOnly())
                 .thenApply(results -> new IncrementalAlterConfigsResponse(
                         new IncrementalAlterConfigsResponseData().setResponses(results)));
+    }
+
+    /** Serves AlterConfigs, which sets the configs that it names and deletes all others. */
+    CompletableFuture<AlterConfigsResponse> replace(KafkaRequest request) {
+        AlterConfigsRequestData data = request.message(AlterConfigsRequest.class).data();
+        List<AlterConfigsResource> resources =
+                data.resources().stream().map(AlterConfigsHandler::incremental).toList();
+        return alterAll(request.caller(), resources, true, data.validateOnly())
+                .thenApply(results -> new AlterConfigsResponse(new AlterConfigsResponseData()
+                        .setResponses(results.stream()
+                                .map(result -> new AlterConfigsResponseData.AlterConfigsResourceResponse()
+                                        .setResourceType(result.resourceType())
+                                        .setResourceName(result.resourceName())
+                                        .setErrorCode(result.errorCode())
+                                        .setErrorMessage(result.errorMessage()))
+                                .toList())));
+    }
+
+    private static AlterConfigsResource incremental(AlterConfigsRequestData.AlterConfigsResource resource) {
+        AlterConfigsResource converted = new AlterConfigsResource()
+                .setResourceType(resource.resourceType())
+                .setResourceName(resource.resourceName());
+        for (AlterConfigsRequestData.AlterableConfig config : resource.configs()) {
+            converted.configs().add(new AlterableConfig()
+                    .setName(config.name())
+                    .setValue(config.value())
+                    .setConfigOperation(OpType.SET.id()));
+        }
+        return converted;
+    }
+
+    private CompletableFuture<List<AlterConfigsResourceResponse>> alterAll(
+            Caller caller, Collection<AlterConfigsResource> resources, boolean deleteOthers, boolean validateOnly) {
+        CompletableFuture<TopicConfig> defaults = topics.defaults(caller);
+        return RequestItems.serveDistinct(
+                resources,
+                resource -> List.of(resource.resourceType(), resource.resourceName()),
+                resource -> {
+                    check(caller, resource);
+                    return defaults.thenCompose(fallback -> alter(
+                            caller,
+                            resource,
+                            current -> apply(resource, deleteOthers ? resetAll(current, fallback) : current, fallback),
+                            validateOnly));
+                },
+                (resource, failure) -> result(resource, AdminErrors.of(failure, Errors.INVALID_CONFIG)));
     }
 
     private static void check(Caller caller, AlterConfigsResource resource) {
         if (resource.resourceType() != ConfigResource.Type.TOPIC.id()) {
             throw new InvalidRequestException(
-                    "only the configs of topics can be altered; a proxy reads its settings from its configuration file");
+                    "only the configs of topics can be altered; a proxy reads its settings from its configuration file,"
+                            + " and 'daybook stream defaults' sets the defaults of new topics");
         }
         AdminErrors.checkTopic(caller, Action.CONFIGURE, resource.resourceName());
         Set<String> names = new LinkedHashSet<>();
@@ -78,9 +126,8 @@ final class AlterConfigsHandler implements ApiHandler {
     }
 
     private CompletableFuture<AlterConfigsResourceResponse> alter(
-            Caller caller, AlterConfigsResource resource, TopicConfig defaults, boolean validateOnly) {
-        return topics.configure(
-                        caller, resource.resourceName(), current -> apply(resource, current, defaults), validateOnly)
+            Caller caller, AlterConfigsResource resource, UnaryOperator<TopicConfig> change, boolean validateOnly) {
+        return topics.configure(caller, resource.resourceName(), change, validateOnly)
                 .whenComplete((altered, failure) -> catalog.invalidate(resource.resourceName()))
                 .thenApply(altered -> result(resource, ApiError.NONE));
     }
@@ -89,18 +136,29 @@ final class AlterConfigsHandler implements ApiHandler {
         TopicConfig next = current;
         for (AlterableConfig change : resource.configs()) {
             TopicSetting setting = TopicSettingTable.named(change.name());
-            next = setting.set(
-                    next,
-                    switch (OpType.forId(change.configOperation())) {
-                        case SET -> change.value();
-                        case DELETE -> setting.value(defaults);
-                        case APPEND -> editList(setting, next, change.value(), true);
-                        case SUBTRACT -> editList(setting, next, change.value(), false);
-                    });
+            next = switch (OpType.forId(change.configOperation())) {
+                case SET -> setting.set(next, change.value());
+                case DELETE -> delete(setting, next, defaults);
+                case APPEND -> setting.set(next, editList(setting, next, change.value(), true));
+                case SUBTRACT -> setting.set(next, editList(setting, next, change.value(), false));
+            };
         }
-        if (next.stream().eventTimes() != current.stream().eventTimes()) {
-            throw new StreamException.Invalid("%s is fixed when a topic is created; create a new topic to change it"
-                    .formatted(TopicSettingTable.TIMESTAMP_TYPE));
+        return next;
+    }
+
+    private static TopicConfig delete(TopicSetting setting, TopicConfig current, TopicConfig defaults) {
+        if (setting.name().equals(Topic.TIMESTAMP_TYPE) && !current.stream().eventTimes()) {
+            throw new StreamException.Invalid(
+                    "cannot delete %s of a topic that was created with LogAppendTime; create a new topic"
+                            .formatted(setting.name()));
+        }
+        return setting.reset(current, defaults);
+    }
+
+    private static TopicConfig resetAll(TopicConfig current, TopicConfig defaults) {
+        TopicConfig next = current;
+        for (TopicSetting setting : TopicSettingTable.all()) {
+            next = setting.reset(next, defaults);
         }
         return next;
     }

@@ -33,8 +33,10 @@ final class CreateTopicsHandler implements ApiHandler {
 
     private final TopicOperations topics;
     private final TopicCatalog catalog;
+    private final int defaultPartitions;
 
-    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog) {
+    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog, int defaultPartitions) {
+        this.defaultPartitions = defaultPartitions;
         this.topics = topics;
         this.catalog = catalog;
     }
@@ -47,7 +49,7 @@ final class CreateTopicsHandler implements ApiHandler {
         // A count that is invalid by itself fails only its topic.
         long partitions = data.topics().stream()
                 .mapToLong(
-                        topic -> topic.numPartitions() > Topics.PARTITIONS_MAX ? 1 : Math.max(topic.numPartitions(), 1))
+                        topic -> topic.numPartitions() > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
                 .sum();
         return RequestItems.serveDistinct(
                         data.topics(),
@@ -63,6 +65,10 @@ final class CreateTopicsHandler implements ApiHandler {
                     response.topics().addAll(results);
                     return new CreateTopicsResponse(response);
                 });
+    }
+
+    private int partitions(CreatableTopic topic) {
+        return topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS ? defaultPartitions : topic.numPartitions();
     }
 
     private static void check(Caller caller, CreatableTopic topic, long requestPartitions) {
@@ -85,13 +91,13 @@ final class CreateTopicsHandler implements ApiHandler {
 
     private CompletableFuture<CreatableTopicResult> create(
             Caller caller, CreatableTopic topic, TopicConfig defaults, boolean validateOnly) {
-        int partitions = topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS ? 1 : topic.numPartitions();
+        int partitions = partitions(topic);
         TopicConfig config = config(topic, defaults);
         CreatableTopicResult result = new CreatableTopicResult()
                 .setName(topic.name())
                 .setErrorMessage(null)
                 .setNumPartitions(partitions)
-                .setReplicationFactor((short) 1);
+                .setReplicationFactor((short) config.replicationFactor());
         for (TopicSetting setting : TopicSettingTable.all()) {
             result.configs()
                     .add(new CreatableTopicConfigs()
@@ -107,7 +113,7 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     private static TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
-        TopicConfig config = defaults;
+        TopicConfig config = defaults.withReplicationFactor(Math.max(topic.replicationFactor(), 1));
         try {
             for (CreatableTopicConfig each : topic.configs()) {
                 config = TopicSettingTable.named(each.name()).set(config, each.value());
@@ -115,7 +121,9 @@ final class CreateTopicsHandler implements ApiHandler {
         } catch (StreamException.Invalid invalid) {
             throw new InvalidConfigurationException(invalid.getMessage());
         }
-        return config;
+        return "LogAppendTime".equals(config.declared().get(Topic.TIMESTAMP_TYPE))
+                ? config.withStream(config.stream().withEventTimes(false))
+                : config;
     }
 
     private static CreatableTopicResult failed(CreatableTopic topic, Throwable failure) {

@@ -8,6 +8,7 @@ import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
@@ -22,11 +23,13 @@ import org.apache.kafka.common.requests.DescribeConfigsRequest;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
-/** Serves DescribeConfigs. A topic is described from its current metadata, and a broker has no configs. */
+/** Serves DescribeConfigs. A topic is described from its current metadata. */
 final class DescribeConfigsHandler implements ApiHandler {
     private final TopicOperations topics;
+    private final BrokerConfigs broker;
 
-    DescribeConfigsHandler(TopicOperations topics) {
+    DescribeConfigsHandler(TopicOperations topics, BrokerConfigs broker) {
+        this.broker = broker;
         this.topics = topics;
     }
 
@@ -53,6 +56,13 @@ final class DescribeConfigsHandler implements ApiHandler {
             CompletableFuture<TopicConfig> defaults,
             boolean synonyms) {
         ConfigResource.Type type = ConfigResource.Type.forId(resource.resourceType());
+        List<String> keys = resource.configurationKeys();
+        Predicate<String> requested = name -> keys == null || keys.isEmpty() || keys.contains(name);
+        if (type == ConfigResource.Type.BROKER && broker.isSelf(resource.resourceName())) {
+            return defaults.thenApply(config -> broker.describe(config, synonyms).stream()
+                    .filter(entry -> requested.test(entry.name()))
+                    .toList());
+        }
         if (type == ConfigResource.Type.BROKER || type == ConfigResource.Type.BROKER_LOGGER) {
             return CompletableFuture.completedFuture(List.of());
         }
@@ -60,12 +70,11 @@ final class DescribeConfigsHandler implements ApiHandler {
             throw new InvalidRequestException("Daybook has no configs for resources of type " + type);
         }
         AdminErrors.checkTopic(caller, Action.DESCRIBE, resource.resourceName());
-        List<String> keys = resource.configurationKeys();
         return topics.describe(caller, resource.resourceName())
                 .thenCombine(
                         defaults,
                         (topic, fallback) -> TopicSettingTable.all().stream()
-                                .filter(setting -> keys == null || keys.isEmpty() || keys.contains(setting.name()))
+                                .filter(setting -> requested.test(setting.name()))
                                 .map(setting -> entry(setting, topic.config(), fallback, synonyms))
                                 .toList());
     }
@@ -81,17 +90,18 @@ final class DescribeConfigsHandler implements ApiHandler {
                 .setDocumentation(null);
         if (synonyms) {
             if (source == ConfigSource.TOPIC_CONFIG) {
-                entry.synonyms().add(synonym(setting, config, source));
+                entry.synonyms().add(synonym(setting.name(), entry.value(), source));
             }
-            entry.synonyms().add(synonym(setting, defaults, ConfigSource.DEFAULT_CONFIG));
+            setting.brokerName().ifPresent(name ->
+                    entry.synonyms().add(synonym(name, setting.value(defaults), ConfigSource.DEFAULT_CONFIG)));
         }
         return entry;
     }
 
-    private static DescribeConfigsSynonym synonym(TopicSetting setting, TopicConfig config, ConfigSource source) {
+    private static DescribeConfigsSynonym synonym(String name, String value, ConfigSource source) {
         return new DescribeConfigsSynonym()
-                .setName(setting.name())
-                .setValue(setting.value(config))
+                .setName(name)
+                .setValue(value)
                 .setSource(source.id());
     }
 

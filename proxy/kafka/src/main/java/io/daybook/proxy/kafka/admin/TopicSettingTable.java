@@ -11,6 +11,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
@@ -27,10 +28,9 @@ import org.apache.kafka.common.config.ConfigDef;
 
 /** Kafka's topic configs, and what each means for the streams of a topic. */
 final class TopicSettingTable {
-    static final String TIMESTAMP_TYPE = "message.timestamp.type";
-
     private static final long NO_LIMIT = -1;
     private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+    private static final long SEGMENT_MILLIS_MIN = 1_000;
     private static final long SEGMENT_MILLIS_MAX = Duration.ofDays(3_650).toMillis();
     private static final long BATCH_OVERHEAD_BYTES = 64 << 10;
     private static final SortedMap<String, TopicSetting> SETTINGS = new TreeMap<>();
@@ -48,15 +48,22 @@ final class TopicSettingTable {
         number(
                 "segment.ms",
                 stream -> stream.segmentAgeMax().toMillis(),
-                (stream, millis) -> stream.withSegmentAgeMax(Duration.ofMillis(Math.min(millis, SEGMENT_MILLIS_MAX))));
-        number("max.message.bytes", stream -> stream.recordSizeMax().bytes(), TopicSettingTable::recordSize);
+                TopicSettingTable::segmentAge);
         add(new TopicSetting(
-                TIMESTAMP_TYPE,
+                Topic.MAX_MESSAGE_BYTES,
+                INT,
+                topic -> Topic.maxMessageBytesOf(topic.stream()),
+                (topic, bytes) -> recordSize(topic, (Integer) bytes),
+                (topic, defaults) -> recordSize(topic, defaults.stream().recordSizeMax().bytes())));
+        add(new TopicSetting(
+                Topic.TIMESTAMP_TYPE,
                 STRING,
                 topic -> topic.stream().eventTimes() ? "CreateTime" : "LogAppendTime",
-                TopicSettingTable::timestampType));
+                TopicSettingTable::timestampType,
+                (topic, defaults) -> topic));
         add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
 
+        // The following configs are only stored. Their defaults describe what Daybook does.
         // Fetch responses are uncompressed.
         ignoredChoice(
                 "compression.type",
@@ -74,7 +81,7 @@ final class TopicSettingTable {
         // Every append is synced before it is acknowledged.
         ignored("flush.messages", LONG, 1);
         ignored("flush.ms", LONG, 0);
-        // Metadata lists the leader as the only replica. Tools compare this value with the length of that list.
+        // Metadata may list the leader as the only replica. Tools compare this value with the length of that list.
         ignored("min.insync.replicas", INT, 1);
         ignored("unclean.leader.election.enable", BOOLEAN, false);
         ignored("leader.replication.throttled.replicas", LIST, "");
@@ -130,7 +137,7 @@ final class TopicSettingTable {
                 name,
                 LONG,
                 topic -> getter.applyAsLong(topic.stream()),
-                (topic, value) -> new TopicConfig(setter.apply(topic.stream(), (Long) value), topic.cleanup())));
+                (topic, value) -> topic.withStream(setter.apply(topic.stream(), (Long) value))));
     }
 
     private static void ignored(String name, ConfigDef.Type type, Object described) {
@@ -163,21 +170,34 @@ final class TopicSettingTable {
     }
 
     private static StreamConfig size(StreamConfig stream, long bytes) {
-        DataSize size = DataSize.bytes(bytes == Long.MAX_VALUE ? 0 : limit(bytes));
+        DataSize size = DataSize.bytes(bytes < 0 || bytes == Long.MAX_VALUE ? 0 : limit(bytes));
         return stream.withRetention(stream.retention().withSizeMax(size));
     }
 
-    private static StreamConfig recordSize(StreamConfig stream, long bytes) {
-        return stream.toBuilder()
-                .recordSizeMax(DataSize.bytes(bytes))
-                .batchSizeMax(DataSize.bytes(Math.max(stream.batchSizeMax().bytes(), bytes + BATCH_OVERHEAD_BYTES)))
-                .build();
+    private static StreamConfig segmentAge(StreamConfig stream, long millis) {
+        Check.argument(millis > 0, "use a positive number");
+        return stream.withSegmentAgeMax(
+                Duration.ofMillis(Math.max(SEGMENT_MILLIS_MIN, Math.min(millis, SEGMENT_MILLIS_MAX))));
     }
 
+    private static TopicConfig recordSize(TopicConfig topic, long maxMessageBytes) {
+        Check.argument(maxMessageBytes >= 0, "the size must not be negative");
+        long bytes = Topic.recordSizeFor(maxMessageBytes);
+        StreamConfig stream = topic.stream();
+        return topic.withStream(stream.toBuilder()
+                .recordSizeMax(DataSize.bytes(bytes))
+                .batchSizeMax(DataSize.bytes(Math.max(stream.batchSizeMax().bytes(), bytes + BATCH_OVERHEAD_BYTES)))
+                .build());
+    }
+
+    /** Only validates, because a stream's event times are fixed. {@link Topic#logAppendTime} reads the stored value. */
     private static TopicConfig timestampType(TopicConfig topic, Object value) {
         boolean createTime = value.equals("CreateTime");
         Check.argument(createTime || value.equals("LogAppendTime"), "use CreateTime or LogAppendTime");
-        return new TopicConfig(topic.stream().withEventTimes(createTime), topic.cleanup());
+        Check.argument(
+                !createTime || topic.stream().eventTimes(),
+                "a topic that was created with LogAppendTime cannot store the timestamps of producers; create a new topic");
+        return topic;
     }
 
     private static String cleanup(TopicConfig topic) {
@@ -192,12 +212,13 @@ final class TopicSettingTable {
 
     private static TopicConfig cleanup(TopicConfig topic, Object value) {
         List<?> policies = (List<?>) value;
-        Check.argument(
-                !policies.isEmpty() && Set.of("compact", "delete").containsAll(policies),
-                "use delete, compact or both");
+        Check.argument(Set.of("compact", "delete").containsAll(policies), "use delete, compact, both or neither");
+        if (policies.isEmpty()) {
+            return topic.withCleanup(Cleanup.NONE);
+        }
         Cleanup cleanup = !policies.contains("compact")
                 ? Cleanup.DELETE
                 : policies.contains("delete") ? Cleanup.COMPACT_AND_DELETE : Cleanup.COMPACT;
-        return new TopicConfig(topic.stream(), cleanup);
+        return topic.withCleanup(cleanup);
     }
 }

@@ -22,6 +22,7 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
     public static final String TIMESTAMP_TYPE = "message.timestamp.type";
 
     private static final long RECORD_BYTES_MAX = 4 << 20;
+    private static final int KAFKA_MESSAGE_BYTES_DEFAULT = 1_048_588;
 
     /** The upper half of every topic id: "Daybook" in ASCII. */
     private static final long ID_PREFIX = 0x44_61_79_62_6F_6F_6B_00L;
@@ -36,12 +37,19 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
         return Math.max(1, Math.min(maxMessageBytes, RECORD_BYTES_MAX));
     }
 
-    /** Returns {@code max.message.bytes} as it was set, or the stream's record size limit if that was set later. */
-    public long maxMessageBytes() {
-        long recordSize = config.recordSizeMax().bytes();
+    /** Returns the {@code max.message.bytes} of a stream on which no Kafka client has set it. */
+    public static int maxMessageBytesOf(StreamConfig stream) {
+        return stream.recordSizeMax().equals(StreamConfig.DEFAULT.recordSizeMax())
+                ? KAFKA_MESSAGE_BYTES_DEFAULT
+                : Math.toIntExact(stream.recordSizeMax().bytes());
+    }
+
+    /** Returns {@code max.message.bytes} as it was set, unless the stream's record size limit was changed later. */
+    public int maxMessageBytes() {
         String declared = settings.declared().get(MAX_MESSAGE_BYTES);
-        long bytes = declared == null ? recordSize : Long.parseLong(declared.trim());
-        return recordSizeFor(bytes) == recordSize ? bytes : recordSize;
+        return declared != null && recordSizeFor(Integer.parseInt(declared)) == config.recordSizeMax().bytes()
+                ? Integer.parseInt(declared)
+                : maxMessageBytesOf(config);
     }
 
     /** Returns whether {@code cleanup.policy} includes {@code compact}. */
@@ -53,7 +61,7 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
     /** Returns whether new records get the time of their append instead of the producer's timestamp. */
     public boolean logAppendTime() {
         return !config.eventTimes()
-                || settings.declared().getOrDefault(TIMESTAMP_TYPE, "").trim().equals("LogAppendTime");
+                || settings.declared().getOrDefault(TIMESTAMP_TYPE, "").equals("LogAppendTime");
     }
 
     /** Returns the id of the topic whose partition 0 is {@code stream}. */

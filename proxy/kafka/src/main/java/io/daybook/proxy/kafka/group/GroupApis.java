@@ -7,10 +7,13 @@ import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.StreamService;
+import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 
 /**
  * The APIs for consumer groups, and the coordinator that serves them.
@@ -56,12 +59,26 @@ public final class GroupApis implements AutoCloseable {
                 new ConfirmingHandler(elections, new OffsetCommitHandler(catalog, elections)));
         apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog, elections)::delete));
         apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog, elections)::fetch));
-        apis.add(ApiKeys.LIST_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::list));
+        apis.add(ApiKeys.LIST_GROUPS, 0, 5, new CompleteListingHandler(logs, elections, brokers, withCoordinator(GroupAdminHandlers::list)));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));
         apis.add(ApiKeys.DELETE_GROUPS, 0, 2, withCoordinator(GroupAdminHandlers::delete));
         elections.start();
         logs.start();
+    }
+
+    /** Returns the settings of the coordinator that concern clients, as Kafka's broker configs. */
+    public static Map<String, Object> brokerConfigs() {
+        GroupCoordinatorConfig config = RunningCoordinator.config();
+        return Map.of(
+                "group.initial.rebalance.delay.ms", config.classicGroupInitialRebalanceDelayMs(),
+                "group.min.session.timeout.ms", config.classicGroupMinSessionTimeoutMs(),
+                "group.max.session.timeout.ms", config.classicGroupMaxSessionTimeoutMs(),
+                "group.consumer.session.timeout.ms", config.consumerGroupSessionTimeoutMs(),
+                "group.consumer.heartbeat.interval.ms", config.consumerGroupHeartbeatIntervalMs(),
+                "offset.metadata.max.bytes", config.offsetMetadataMaxSize(),
+                "offsets.retention.minutes", Math.toIntExact(Duration.ofMillis(config.offsetsRetentionMs()).toMinutes()),
+                "offsets.topic.num.partitions", GroupLogs.COUNT);
     }
 
     private ApiHandler withCoordinator(Function<CoordinatorRequest, CompletableFuture<AbstractResponse>> handler) {

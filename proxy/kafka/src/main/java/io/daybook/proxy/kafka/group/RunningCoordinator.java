@@ -52,16 +52,7 @@ final class RunningCoordinator implements AutoCloseable {
             Function<TopicPartition, GroupShard> shards,
             CoordinatorThread executor,
             Timer loadTime) {
-        GroupCoordinatorConfig config = GroupCoordinatorConfig.fromProps(Map.of(
-                GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, 0,
-                // The stream's writer already combines appends into batches.
-                GroupCoordinatorConfig.GROUP_COORDINATOR_APPEND_LINGER_MS_CONFIG, 0,
-                // With either default, a member that joins may get its partitions only with its second heartbeat.
-                GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false,
-                GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0,
-                GroupCoordinatorConfig.GROUP_COORDINATOR_NUM_THREADS_CONFIG,
-                        Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()),
-                GroupCoordinatorConfig.GROUP_COORDINATOR_NUM_BACKGROUND_THREADS_CONFIG, 1));
+        GroupCoordinatorConfig config = config();
         ShareGroupConfig shareConfig = ShareGroupConfig.fromProps(Map.of());
         this.service = new GroupCoordinatorService.Builder(nodeId, config)
                 .withWriter(new ShardWriter(shards))
@@ -80,6 +71,19 @@ final class RunningCoordinator implements AutoCloseable {
                 .build();
         this.topics = new TopicImages(catalog, service::onMetadataUpdate, topicThread);
         service.startup(() -> GroupLogs.COUNT);
+    }
+
+    static GroupCoordinatorConfig config() {
+        return GroupCoordinatorConfig.fromProps(Map.of(
+                GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, 0,
+                // The stream's writer already combines appends into batches.
+                GroupCoordinatorConfig.GROUP_COORDINATOR_APPEND_LINGER_MS_CONFIG, 0,
+                // With either default, a member that joins may get its partitions only with its second heartbeat.
+                GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false,
+                GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0,
+                GroupCoordinatorConfig.GROUP_COORDINATOR_NUM_THREADS_CONFIG,
+                        Math.min(THREADS_MAX, Runtime.getRuntime().availableProcessors()),
+                GroupCoordinatorConfig.GROUP_COORDINATOR_NUM_BACKGROUND_THREADS_CONFIG, 1));
     }
 
     GroupCoordinator service() {

@@ -117,6 +117,11 @@ final class GroupLogOwnership {
                         .recover(StreamException.class, unconfirmed -> Optional.empty());
     }
 
+    /** Returns the address of the owner, if the last check found another proxy to be the live owner. */
+    Optional<String> otherOwner() {
+        return Optional.ofNullable(otherOwner);
+    }
+
     boolean isOwner() {
         return log != null;
     }

@@ -21,6 +21,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -41,6 +44,7 @@ public final class GroupLogs implements AutoCloseable {
     // A watch reports new streams. The interval only bounds the delay after a failed listing.
     private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(30);
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration COORDINATORS_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration OWNER_POLL_INTERVAL = Duration.ofMillis(50);
 
     /**
@@ -92,6 +96,7 @@ public final class GroupLogs implements AutoCloseable {
 
     private final List<Runnable> stopWatches = new ArrayList<>();
 
+    private boolean discovered;
     private boolean prepared;
     private boolean started;
     private boolean closed;
@@ -172,6 +177,28 @@ public final class GroupLogs implements AutoCloseable {
         });
     }
 
+    /**
+     * Waits a short time until every existing stream has a coordinator.
+     *
+     * @param servedHere whether this proxy serves the groups of the stream with an index
+     * @param reachable whether clients know the other proxy with a URL
+     * @return a future of whether that state was reached, which completes on the main loop
+     */
+    public CompletableFuture<Boolean> awaitCoordinators(IntPredicate servedHere, Predicate<String> reachable) {
+        BooleanSupplier complete = () -> discovered
+                && streams.entrySet().stream().allMatch(each -> each.getValue().isOwner()
+                        ? servedHere.test(each.getKey())
+                        : each.getValue().otherOwner().filter(reachable).isPresent());
+        return Async.on(loop, () -> poll(complete, Deadline.after(loop.clock(), COORDINATORS_TIMEOUT)));
+    }
+
+    private Promise<Boolean> poll(BooleanSupplier condition, Deadline deadline) {
+        boolean holds = condition.getAsBoolean();
+        return holds || closed || deadline.expired(loop.clock())
+                ? loop.completed(holds)
+                : Async.delay(loop, OWNER_POLL_INTERVAL).thenCompose(waited -> poll(condition, deadline));
+    }
+
     private Promise<GroupLogOwnership> openOrCreate(int index) {
         GroupLogOwnership known = streams.get(index);
         if (known != null) {
@@ -208,6 +235,7 @@ public final class GroupLogs implements AutoCloseable {
 
     private Promise<Void> discover() {
         if (streams.size() == COUNT) {
+            discovered = true;
             return loop.completed(null);
         }
         return loop.<List<LogStream>>adopt(system.list()).thenAccept(found -> {
@@ -217,6 +245,7 @@ public final class GroupLogs implements AutoCloseable {
                     add(index, stream);
                 }
             }
+            discovered = true;
         });
     }
 

@@ -514,7 +514,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         callbacks.add(callback);
     }
 
-    private static boolean isMissing(Throwable thrown) {
+    static boolean isMissing(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
         return failure instanceof StreamException.NotFound || failure instanceof StreamException.Deleted;
     }

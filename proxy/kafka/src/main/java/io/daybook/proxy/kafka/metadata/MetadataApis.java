@@ -23,6 +23,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
  * <p>Thread safety: thread-safe.
  */
 public final class MetadataApis implements AutoCloseable {
+    /** The name of the only log directory of each broker. */
+    public static final String LOG_DIRECTORY = "/daybook";
+
     private final CachingTopicCatalog catalog;
     private final RegisteredBrokers brokers;
     private final Loop loop;
@@ -32,17 +35,24 @@ public final class MetadataApis implements AutoCloseable {
     private final ProcessRegistry.Subscription prefetcherChanges;
     private final Runnable stopConnectionWatch;
 
+    /** Creates the APIs of a port whose automatically created topics have one partition. */
+    public MetadataApis(
+            ApiRegistry apis, HostPort address, boolean autoCreate, StreamService service, ProxyComponents components) {
+        this(apis, address, autoCreate, 1, service, components);
+    }
+
     /**
-     * Starts to watch the proxies and topics, and adds the handlers of Metadata and DescribeCluster.
+     * Starts to watch the proxies and topics, and adds the handlers of Metadata, DescribeCluster and DescribeLogDirs.
      *
      * @param apis the registry to add the handlers to
      * @param address the advertised address of this proxy's Kafka port
      * @param autoCreate whether a Metadata request may create a missing topic
+     * @param partitions the number of partitions of such a topic
      * @param service the service that creates topics
      * @param components the components of this proxy
      */
     public MetadataApis(
-            ApiRegistry apis, HostPort address, boolean autoCreate, StreamService service, ProxyComponents components) {
+            ApiRegistry apis, HostPort address, boolean autoCreate, int partitions, StreamService service, ProxyComponents components) {
         MetadataCache cache = components.namespace().cache();
         this.catalog = new CachingTopicCatalog(components.namespace().topics(), cache, components.loop());
         this.loop = components.loop();
@@ -69,9 +79,10 @@ public final class MetadataApis implements AutoCloseable {
         this.prefetcher = new TopicPrefetcher(catalog, loop);
         this.prefetcherChanges = cache.subscribe(prefetcher);
         prefetcher.start();
-        AutoCreation creation = autoCreate ? new AutoCreation(service, catalog) : null;
+        AutoCreation creation = autoCreate ? new AutoCreation(service, catalog, partitions) : null;
         apis.add(ApiKeys.METADATA, 0, 12, withBrokers(new MetadataHandler(catalog, brokers, creation, loop)));
         apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, withBrokers(new DescribeClusterHandler(brokers)));
+        apis.add(ApiKeys.DESCRIBE_LOG_DIRS, 1, 5, withBrokers(new DescribeLogDirsHandler(catalog, brokers, service.streams(), loop)));
     }
 
     /** Delays requests until the brokers are known. A proxy that has just started would name only itself. */

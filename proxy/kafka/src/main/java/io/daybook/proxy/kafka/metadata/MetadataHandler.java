@@ -87,15 +87,13 @@ final class MetadataHandler implements ApiHandler {
         return topic.partitions().stream().anyMatch(partition -> brokers.isDraining(partition.owner()));
     }
 
-    private MetadataResponsePartition describe(Topic.Partition partition) {
+    private MetadataResponsePartition describe(Topic.Partition partition, int replicationFactor) {
         MetadataResponsePartition described = new MetadataResponsePartition()
                 .setPartitionIndex(partition.index())
                 .setLeaderEpoch(NO_LEADER_EPOCH);
         return brokers.leaderOf(partition)
-                .map(leader -> described
-                        .setLeaderId(leader.id())
-                        .setReplicaNodes(List.of(leader.id()))
-                        .setIsrNodes(List.of(leader.id())))
+                .map(leader -> brokers.replicas(leader, replicationFactor))
+                .map(replicas -> described.setLeaderId(replicas.get(0)).setReplicaNodes(replicas).setIsrNodes(replicas))
                 .orElseGet(() -> described.setLeaderId(NO_LEADER).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code()));
     }
 
@@ -199,7 +197,7 @@ final class MetadataHandler implements ApiHandler {
                     .setName(topic.name())
                     .setTopicId(topic.id())
                     .setPartitions(topic.partitions().stream()
-                            .map(MetadataHandler.this::describe)
+                            .map(partition -> MetadataHandler.this.describe(partition, topic.settings().replicationFactor()))
                             .toList())
                     .setTopicAuthorizedOperations(
                             message.data().includeTopicAuthorizedOperations()

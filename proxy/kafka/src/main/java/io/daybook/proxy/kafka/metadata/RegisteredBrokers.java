@@ -7,6 +7,8 @@ import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.owned.ProxyRanking;
 import io.daybook.proxy.server.KafkaNodeIds;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -152,6 +155,19 @@ final class RegisteredBrokers implements Brokers {
         Proxy registered = proxies.get(partition.owner());
         boolean live = registered != null && registered.instanceId().equals(partition.ownerInstance());
         return leader(partition.stream().name(), live ? partition.owner() : "");
+    }
+
+    /**
+     * Returns the ids of a leader and of the brokers that follow it, at most {@code count} in all. Every broker can serve
+     * and take over every partition. No id is invented or repeated, because clients look each one up.
+     */
+    List<Integer> replicas(Node leader, int count) {
+        if (count == 1) {
+            return List.of(leader.id());
+        }
+        List<Node> others = new ArrayList<>(all());
+        Collections.rotate(others, -others.indexOf(leader));
+        return Stream.concat(Stream.of(leader), others.stream()).map(Node::id).distinct().limit(count).toList();
     }
 
     /** Returns whether {@code address} is the URL of a draining proxy. */

@@ -11,6 +11,8 @@ import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.StreamService;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Creates the handlers of all APIs, and the components that they share. */
 final class KafkaApis implements AutoCloseable {
@@ -18,12 +20,20 @@ final class KafkaApis implements AutoCloseable {
 
     KafkaApis(
             ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
-        MetadataApis metadata = new MetadataApis(apis, address, config.kafka().autoCreate(), service, components);
+        MetadataApis metadata = new MetadataApis(apis, address, config.kafka().autoCreate(), config.kafka().defaultPartitions(), service, components);
         closers.push(metadata::close);
-        TopicAdminApis.register(apis, service.topics(), metadata.catalog());
+        TopicAdminApis.register(
+                apis, service.topics(), metadata.catalog(), metadata.brokers().self(), config.kafka(), brokerConfigs());
         ProduceApis.register(apis, service, metadata.catalog());
         ReadApis.register(apis, metadata.catalog(), service, components);
         closers.push(new GroupApis(apis, metadata.catalog(), metadata.brokers(), service, components)::close);
+    }
+
+    private static Map<String, Object> brokerConfigs() {
+        Map<String, Object> configs = new HashMap<>(GroupApis.brokerConfigs());
+        configs.put("log.dirs", MetadataApis.LOG_DIRECTORY);
+        configs.put("connections.max.idle.ms", KafkaConnection.IDLE_TIMEOUT.toMillis());
+        return configs;
     }
 
     /** Closes the components in the reverse order of their creation. */

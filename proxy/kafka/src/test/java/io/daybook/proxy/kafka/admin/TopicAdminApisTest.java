@@ -3,8 +3,20 @@ package io.daybook.proxy.kafka.admin;
 import static io.daybook.proxy.kafka.KafkaProxies.uniqueName;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.daybook.base.config.DataSize;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.namespace.Daybook;
+import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.Topics;
+import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.kafka.group.GroupConnection;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamConfig;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,9 +30,11 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreatePartitionsOptions;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.Uuid;
@@ -34,16 +48,33 @@ import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AlterConfigsRequest;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.DescribeConfigsRequest;
+import org.apache.kafka.common.requests.DescribeLogDirsRequest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Administers topics with the stock Java client. */
 final class TopicAdminApisTest {
     private static final Admin ADMIN = KafkaProxies.shared().admin();
+
+    private static final Daybook DAYBOOK = Daybook.of(Namespaces.connect(
+                    SharedCluster.uri().toString(), KafkaProxies.shared().namespace(), ClientConfig.DEFAULT)
+            .join());
 
     private final String topic = uniqueName();
     private final ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
@@ -51,6 +82,7 @@ final class TopicAdminApisTest {
     @AfterAll
     static void closeClient() {
         ADMIN.close();
+        DAYBOOK.close();
     }
 
     private static KafkaFuture<Uuid> create(NewTopic topic) {
@@ -82,7 +114,7 @@ final class TopicAdminApisTest {
         return ADMIN.describeConfigs(List.of(resource)).values().get(resource).get();
     }
 
-    /** Returns the configs that differ from the defaults. */
+    /** Returns the configs that are set on the topic. */
     private Map<String, String> overrides() throws Exception {
         Map<String, String> overrides = new TreeMap<>();
         config().entries().stream()
@@ -127,7 +159,9 @@ final class TopicAdminApisTest {
     @Tag("kafka")
     void fitsTheLargestTopicIntoTheTransactionsOfZooKeeper() throws Exception {
         String name = topic + "x".repeat(249 - topic.length());
-        create(new NewTopic(name, 500, (short) 1)).get();
+        String replicas = "0:1,".repeat(8_000) + "0:1";
+        create(new NewTopic(name, 500, (short) 1).configs(Map.of(
+                "leader.replication.throttled.replicas", replicas, "follower.replication.throttled.replicas", replicas))).get();
         AlterConfigOp change = new AlterConfigOp(new ConfigEntry("retention.ms", "1000"), OpType.SET);
 
         ADMIN.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, name), List.of(change)))
@@ -179,7 +213,8 @@ final class TopicAdminApisTest {
         "retention.ms, soon",
         "retention.ms, -2",
         "segment.bytes, -1",
-        "max.message.bytes, 10485760",
+        "max.message.bytes, -1",
+        "segment.ms, 0",
         "cleanup.policy, shred",
         "message.timestamp.type, Never",
         "compression.type, bogus",
@@ -209,34 +244,154 @@ final class TopicAdminApisTest {
         assertThat(overrides()).isEqualTo(configs);
     }
 
-    @Test
-    void describesIgnoredConfigsWithWhatIsTrue() throws Exception {
-        create(
-                        1,
-                        Map.of(
-                                "cleanup.policy",
-                                "compact",
-                                "compression.type",
-                                "zstd",
-                                "message.format.version",
-                                "2.8-IV1",
-                                "min.compaction.lag.ms",
-                                "0"))
-                .get();
+    @ParameterizedTest
+    @CsvSource({
+        "min.insync.replicas, 2",
+        "compression.type, zstd",
+        "min.cleanable.dirty.ratio, 0.50",
+        "segment.ms, 100",
+        "max.message.bytes, 10485760",
+        "retention.ms, -1",
+        "retention.ms, 9223372036854775807",
+        "retention.bytes, 0",
+        "cleanup.policy, delete",
+        "cleanup.policy, 'delete,compact'",
+        "cleanup.policy, ''"
+    })
+    void readsAConfigBackAsItWasSetUntilItIsDeleted(String name, String value) throws Exception {
+        create(2, Map.of(name, value)).get();
+        assertThat(overrides()).isEqualTo(Map.of(name, value));
 
-        Config config = config();
-        assertThat(config.get("cleanup.policy").value()).isEqualTo("compact");
-        assertThat(config.get("message.timestamp.type").value()).isEqualTo("CreateTime");
-        assertThat(config.get("compression.type").value()).isEqualTo("uncompressed");
-        assertThat(config.get("min.compaction.lag.ms").value()).isEqualTo(Long.toString(Long.MAX_VALUE));
+        alter(OpType.DELETE, name, null).get();
+        assertThat(overrides()).isEmpty();
+    }
+
+    private StreamConfig streamConfig(int partition) {
+        return DAYBOOK.describe(Topics.streamName(topic, partition)).config();
     }
 
     @Test
-    void distinguishesZeroFromNoLimit() throws Exception {
-        create(1, Map.of("retention.ms", Long.toString(Long.MAX_VALUE), "retention.bytes", "0"))
-                .get();
+    void appliesTheNearestValuesThatAStreamAllows() throws Exception {
+        create(2, Map.of(
+                "retention.ms", Long.toString(Long.MAX_VALUE), "retention.bytes", "0",
+                "segment.ms", "100", "max.message.bytes", "10485760")).get();
 
-        assertThat(overrides()).isEqualTo(Map.of("retention.bytes", "1"));
+        StreamConfig stream = streamConfig(1);
+        assertThat(stream.retention()).isEqualTo(Retention.FOREVER.withSizeMax(DataSize.bytes(1)));
+        assertThat(stream.segmentAgeMax()).isEqualTo(Duration.ofSeconds(1));
+        assertThat(stream.recordSizeMax()).isEqualTo(DataSize.mebibytes(4));
+    }
+
+    @Test
+    void suspendsTheRetentionUnderTheEmptyPolicy() throws Exception {
+        create(1, Map.of("retention.ms", "5000", "cleanup.policy", "")).get();
+        grow(2, false).get();
+        assertThat(streamConfig(1).retention()).isEqualTo(Retention.FOREVER);
+
+        alter(OpType.APPEND, "cleanup.policy", "delete").get();
+        assertThat(streamConfig(1).retention().ageMax()).isEqualTo(Duration.ofSeconds(5));
+    }
+
+    @Test
+    void showsALaterChangeByANativeClient() throws Exception {
+        create(1, Map.of("segment.ms", "100", "compression.type", "zstd")).get();
+
+        DAYBOOK.configure(topic, stream -> stream.withSegmentAgeMax(Duration.ofSeconds(7)));
+
+        assertThat(overrides()).isEqualTo(Map.of("segment.ms", "7000", "compression.type", "zstd"));
+    }
+
+    @Test
+    void namesTheBrokerConfigAsASynonym() throws Exception {
+        create(1, Map.of("max.message.bytes", "5000")).get();
+
+        Config config = ADMIN.describeConfigs(List.of(resource), new DescribeConfigsOptions().includeSynonyms(true))
+                .values().get(resource).get();
+
+        assertThat(config.get("max.message.bytes").synonyms())
+                .map(each -> each.source() + ":" + each.name() + "=" + each.value())
+                .containsExactly("DYNAMIC_TOPIC_CONFIG:max.message.bytes=5000", "DEFAULT_CONFIG:message.max.bytes=1048588");
+    }
+
+    @Test
+    void limitsTheSizeOfAList() throws Exception {
+        String name = "leader.replication.throttled.replicas";
+        create(1, Map.of(name, "1".repeat(20_000))).get();
+
+        assertFails(alter(OpType.APPEND, name, "2".repeat(20_000)), InvalidConfigurationException.class);
+    }
+
+    @Test
+    @Tag("kafka")
+    void appliesChangedConfigsToAPartitionThatIsInUse() throws Exception {
+        create(1, Map.of("max.message.bytes", "1000")).get();
+        try (var producer = KafkaProxies.shared().producer(Map.of())) {
+            var small = new ProducerRecord<>(topic, 0, 5L, "key", "value");
+            assertThat(producer.send(small).get().timestamp()).isEqualTo(5);
+
+            alter(OpType.SET, "max.message.bytes", "100000").get();
+            await().ignoreExceptions().atMost(Duration.ofMinutes(1))
+                    .until(() -> producer.send(new ProducerRecord<>(topic, "x".repeat(50_000))).get().hasOffset());
+        }
+    }
+
+    @Test
+    void changesTheTimestampTypeAndBack() throws Exception {
+        create(2, Map.of()).get();
+
+        for (String type : List.of("LogAppendTime", "CreateTime")) {
+            alter(OpType.SET, "message.timestamp.type", type).get();
+            assertThat(overrides()).isEqualTo(Map.of("message.timestamp.type", type));
+        }
+    }
+
+    @Test
+    void refusesCreateTimeForATopicThatCannotStoreIt() throws Exception {
+        create(1, Map.of("message.timestamp.type", "LogAppendTime")).get();
+
+        assertFails(alter(OpType.SET, "message.timestamp.type", "CreateTime"), InvalidConfigurationException.class);
+        assertFails(alter(OpType.DELETE, "message.timestamp.type", null), InvalidConfigurationException.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void replacesAllConfigsWithAlterConfigs(int version) throws Exception {
+        Map<String, String> initial = Map.of("segment.ms", "100", "compression.type", "zstd");
+        create(2, initial).get();
+
+        assertThat(replace(resource, "5000", true, version)).containsOnlyKeys(Errors.NONE);
+        assertThat(replace(resource, "soon", false, version)).containsOnlyKeys(Errors.INVALID_CONFIG);
+        assertThat(overrides()).isEqualTo(initial);
+
+        assertThat(replace(resource, "5000", false, version)).containsOnlyKeys(Errors.NONE);
+        assertThat(overrides()).isEqualTo(Map.of("retention.ms", "5000"));
+        assertThat(streamConfig(1)).isEqualTo(streamConfig(0));
+    }
+
+    private static Map<Errors, Integer> replace(ConfigResource target, String retention, boolean validateOnly, int version)
+            throws IOException {
+        var config = new AlterConfigsRequest.Config(List.of(new AlterConfigsRequest.ConfigEntry("retention.ms", retention)));
+        return send(new AlterConfigsRequest.Builder(Map.of(target, config), validateOnly), version);
+    }
+
+    private static Map<Errors, Integer> send(AbstractRequest.Builder<?> request, int version) throws IOException {
+        try (GroupConnection connection = new GroupConnection(KafkaProxies.shared().first())) {
+            return connection.send(request, version).errorCounts();
+        }
+    }
+
+    @Test
+    void servesTheOldestVersionsThatKafkaServes() throws Exception {
+        CreateTopicsRequestData create = new CreateTopicsRequestData();
+        create.topics().add(new CreatableTopic().setName(topic).setNumPartitions(1).setReplicationFactor((short) 3));
+        DescribeConfigsRequestData describe = new DescribeConfigsRequestData().setIncludeSynonyms(true);
+        for (ConfigResource each : List.of(resource, broker())) {
+            describe.resources().add(new DescribeConfigsResource().setResourceType(each.type().id()).setResourceName(each.name()));
+        }
+
+        assertThat(send(new CreateTopicsRequest.Builder(create), 2)).containsOnlyKeys(Errors.NONE);
+        assertThat(send(new DescribeConfigsRequest.Builder(describe), 1)).containsOnlyKeys(Errors.NONE);
+        assertThat(send(new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()), 1)).containsOnlyKeys(Errors.NONE);
     }
 
     @Test
@@ -246,26 +401,35 @@ final class TopicAdminApisTest {
         alter(OpType.SET, "retention.ms", "5000").get();
         alter(OpType.DELETE, "segment.ms", null).get();
         alter(OpType.APPEND, "cleanup.policy", "compact").get();
-        assertThat(overrides()).isEqualTo(Map.of("retention.ms", "5000", "cleanup.policy", "compact,delete"));
+        assertThat(overrides()).isEqualTo(Map.of("retention.ms", "5000", "cleanup.policy", "delete,compact"));
         alter(OpType.SUBTRACT, "cleanup.policy", "delete").get();
         assertThat(overrides()).isEqualTo(Map.of("retention.ms", "5000", "cleanup.policy", "compact"));
 
         assertFails(alter(OpType.APPEND, "retention.ms", "1"), InvalidConfigurationException.class);
-        assertFails(alter(OpType.SET, "message.timestamp.type", "LogAppendTime"), InvalidConfigurationException.class);
+    }
+
+    private static ConfigResource broker() throws Exception {
+        return new ConfigResource(ConfigResource.Type.BROKER, ADMIN.describeCluster().controller().get().idString());
     }
 
     @Test
-    void hasNoBrokerConfigs() throws Exception {
-        ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, "");
+    void describesBrokerConfigsAndRefusesToAlterThem() throws Exception {
+        ConfigResource broker = broker();
         AlterConfigOp change = new AlterConfigOp(new ConfigEntry("log.retention.ms", "1"), OpType.SET);
 
-        assertThat(ADMIN.describeConfigs(List.of(broker))
-                        .values()
-                        .get(broker)
-                        .get()
-                        .entries())
-                .isEmpty();
+        assertThat(ADMIN.describeConfigs(List.of(broker)).values().get(broker).get().entries())
+                .allMatch(ConfigEntry::isReadOnly)
+                .map(entry -> entry.name() + "=" + entry.value())
+                .contains("node.id=" + broker.name(), "num.partitions=1", "auto.create.topics.enable=true",
+                        "log.retention.ms=-1", "min.insync.replicas=1", "offsets.retention.minutes=10080");
         assertFails(
                 ADMIN.incrementalAlterConfigs(Map.of(broker, List.of(change))).all(), InvalidRequestException.class);
+        assertThat(replace(broker, "1", false, 0)).containsOnlyKeys(Errors.INVALID_REQUEST);
+    }
+
+    @Test
+    void hasNoReassignmentsAndNoQuotas() throws Exception {
+        assertThat(ADMIN.listPartitionReassignments().reassignments().get()).isEmpty();
+        assertThat(ADMIN.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
     }
 }

@@ -13,10 +13,10 @@ import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.utils.Utils;
 
 /** A connection that sends single requests in a chosen version, without finding the coordinator first. */
-final class GroupConnection implements AutoCloseable {
+public final class GroupConnection implements AutoCloseable {
     private final Socket socket;
 
-    GroupConnection(ProxyProcess proxy) throws IOException {
+    public GroupConnection(ProxyProcess proxy) throws IOException {
         this(proxy.kafkaAddress().orElseThrow());
     }
 
@@ -30,7 +30,7 @@ final class GroupConnection implements AutoCloseable {
         return socket.getPort();
     }
 
-    AbstractResponse send(AbstractRequest.Builder<?> request, int version) throws IOException {
+    public AbstractResponse send(AbstractRequest.Builder<?> request, int version) throws IOException {
         RequestHeader header = new RequestHeader(request.apiKey(), (short) version, "test", 1);
         byte[] bytes = Utils.toArray(request.build((short) version).serializeWithHeader(header));
         DataOutputStream out = new DataOutputStream(socket.getOutputStream());

@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.server.KafkaPortConfig;
+import io.daybook.proxy.server.ProxyConfig;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeClusterResult;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
@@ -19,6 +23,7 @@ import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class MetadataHandlerTest {
@@ -66,6 +71,34 @@ final class MetadataHandlerTest {
                         .allTopicNames()
                         .get())
                 .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
+    }
+
+    @Test
+    void doesNotCreateTheInternalTopicsOfKafka() {
+        try (var consumer = PROXIES.consumer(Map.of("allow.auto.create.topics", true))) {
+            assertThat(consumer.partitionsFor("__consumer_offsets")).isEmpty();
+            assertThat(consumer.partitionsFor("__transaction_state")).isEmpty();
+            assertThat(consumer.partitionsFor("__" + KafkaProxies.uniqueName())).hasSize(1);
+        }
+    }
+
+    @Test
+    @Tag("kafka")
+    void appliesTheDefaultPartitionCountAndListsBrokersAsReplicas() throws Exception {
+        ProxyConfig config = ProxyConfig.builder().kafka(new KafkaPortConfig(0, null, true, 4)).build();
+        try (KafkaProxies proxies = new KafkaProxies()) {
+            proxies.start(config);
+            String later = proxies.start(config).kafkaAddress().orElseThrow().toString();
+            try (Admin admin = proxies.admin();
+                    var producer = proxies.producer(Map.of("bootstrap.servers", later))) {
+                admin.createTopics(List.of(new NewTopic("three", Optional.empty(), Optional.of((short) 3)))).all().get();
+
+                assertThat(producer.partitionsFor("three")).hasSize(4).allSatisfy(partition ->
+                        assertThat(partition.replicas()).hasSize(2).doesNotHaveDuplicates()
+                                .startsWith(partition.leader()).isEqualTo(partition.inSyncReplicas()));
+                assertThat(producer.partitionsFor("used")).hasSize(4).allMatch(partition -> partition.replicas().length == 1);
+            }
+        }
     }
 
     @Test

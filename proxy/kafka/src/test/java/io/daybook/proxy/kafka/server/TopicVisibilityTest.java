@@ -15,6 +15,7 @@ import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -51,6 +52,11 @@ final class TopicVisibilityTest {
                     .get();
 
             assertThat(alice.listTopics().names().get()).containsExactly("visible");
+            int broker = alice.describeCluster().controller().get().id();
+            assertThat(alice.describeLogDirs(List.of(broker)).allDescriptions().get().values())
+                    .flatMap(directories -> directories.values())
+                    .flatMap(each -> each.replicaInfos().keySet())
+                    .containsExactly(new TopicPartition("visible", 0));
             assertThat(alice.describeTopics(
                                     List.of("visible"), new DescribeTopicsOptions().includeAuthorizedOperations(true))
                             .allTopicNames()
