@@ -44,6 +44,11 @@ public final class TopicOperations {
                 .thenApply(config -> new TopicConfig(config.withEventTimes(true), TopicConfig.Cleanup.DELETE));
     }
 
+    /** Creates a missing topic that a client has used, with one partition and the default configuration. */
+    public CompletableFuture<TopicInfo> create(Caller caller, String name) {
+        return create(caller, name, 1);
+    }
+
     /**
      * Creates a missing topic that a client has used, with the default configuration.
      *

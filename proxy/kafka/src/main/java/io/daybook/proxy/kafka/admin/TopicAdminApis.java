@@ -18,6 +18,11 @@ import org.apache.kafka.common.requests.ListPartitionReassignmentsResponse;
 public final class TopicAdminApis {
     private TopicAdminApis() {}
 
+    /** Adds the handlers of a port that has the default settings and describes no broker. */
+    public static void register(ApiRegistry apis, TopicOperations topics, TopicCatalog catalog) {
+        register(apis, topics, catalog, Node.noNode(), KafkaPortConfig.at(0), Map.of());
+    }
+
     /**
      * Adds the handlers.
      *

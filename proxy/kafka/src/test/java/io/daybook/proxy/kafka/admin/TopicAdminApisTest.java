@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.base.config.DataSize;
-import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
-import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.Topics;
-import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.kafka.group.GroupClients;
 import io.daybook.proxy.kafka.group.GroupConnection;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
@@ -72,9 +70,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class TopicAdminApisTest {
     private static final Admin ADMIN = KafkaProxies.shared().admin();
 
-    private static final Daybook DAYBOOK = Daybook.of(Namespaces.connect(
-                    SharedCluster.uri().toString(), KafkaProxies.shared().namespace(), ClientConfig.DEFAULT)
-            .join());
+    private static final Daybook DAYBOOK = GroupClients.connect(KafkaProxies.shared());
 
     private final String topic = uniqueName();
     private final ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);

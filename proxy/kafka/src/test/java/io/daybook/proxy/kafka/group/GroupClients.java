@@ -23,7 +23,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.awaitility.core.ConditionFactory;
 
 /** Stock clients and a native connection for the tests of groups. */
-final class GroupClients implements AutoCloseable {
+public final class GroupClients implements AutoCloseable {
     /** Settings with which a client does not wait long after a retriable error. */
     static final Map<String, Object> QUICK_RETRIES = Map.of("retry.backoff.ms", 10, "reconnect.backoff.ms", 10);
 
@@ -37,7 +37,7 @@ final class GroupClients implements AutoCloseable {
         this.daybook = connect(proxies);
     }
 
-    static Daybook connect(KafkaProxies proxies) {
+    public static Daybook connect(KafkaProxies proxies) {
         return Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace(), ClientConfig.DEFAULT)
                 .join());
     }
