@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.AppendOptions;
@@ -13,6 +14,7 @@ import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.record.EncodedRecords;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,11 +32,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class OrderedAppends implements Appends {
     private static final int REROUTES_MAX = 4;
+    private static final Duration SPACE_BACKOFF = Duration.ofMillis(20);
+    private static final Duration SPACE_TIMEOUT = Duration.ofMinutes(1);
 
     private final OwnedStreams streams;
     private final OtherProxies proxies;
     private final String self;
     private final int hops;
+    private final boolean paced;
     private final Loop loop;
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private final ArrayDeque<Request> inFlight = new ArrayDeque<>();
@@ -45,6 +50,8 @@ final class OrderedAppends implements Appends {
     private int reroutes;
     // Whether a request has failed. No further request is sent until the failure has been handled.
     private boolean stopped;
+    // When a paced session stops waiting for space. Null unless it has had to wait since the last success.
+    private @Nullable Deadline spaceDeadline;
 
     private boolean ended;
 
@@ -52,13 +59,15 @@ final class OrderedAppends implements Appends {
      * Creates a session.
      * @param target a target that has an id
      * @param hops how many proxies have already forwarded the session
+     * @param paced see {@link OwnedStreams#openPacedSession}
      */
-    OrderedAppends(OwnedStreams streams, OtherProxies proxies, String self, Target target, int hops, Loop loop) {
+    OrderedAppends(OwnedStreams streams, OtherProxies proxies, String self, Target target, int hops, boolean paced, Loop loop) {
         this.streams = streams;
         this.proxies = proxies;
         this.self = self;
         this.target = target;
         this.hops = hops;
+        this.paced = paced;
         this.loop = loop;
     }
 
@@ -165,7 +174,7 @@ final class OrderedAppends implements Appends {
         Appends remote = owner;
         CompletableFuture<AppendResult> appended = remote == null
                 ? streams.appendOnce(
-                        target, request.records, request.options, () -> stopped ? earlierAppendFailed() : null)
+                        target, request.records, request.options, paced, () -> stopped ? earlierAppendFailed() : null)
                 : streams.whileRegistered(target.unreachableProxy(), remote.append(request.records, request.options));
         Futures.whenDone(
                 appended,
@@ -186,6 +195,7 @@ final class OrderedAppends implements Appends {
     private void onDone() {
         while (!inFlight.isEmpty() && inFlight.element().result != null) {
             reroutes = 0;
+            spaceDeadline = null;
             if (target.presumedDead()) {
                 // The stream may later move to a new process at that address.
                 target = target.presumingAlive();
@@ -198,7 +208,7 @@ final class OrderedAppends implements Appends {
             sendWaiting();
         } else if (inFlight.stream().allMatch(Request::isDone)) {
             // Handle the failure only now that all later requests have completed too.
-            if (!reroute(failure)) {
+            if (!awaitSpace() && !reroute(failure)) {
                 ended = true;
                 stopForwarding();
                 inFlight.forEach(Request::completeCaller);
@@ -237,11 +247,35 @@ final class OrderedAppends implements Appends {
         }
         reroutes++;
         stopped = false;
+        requeue();
+        return true;
+    }
+
+    /** Sends the failed requests of a paced session again shortly, if a queue was full. Returns false otherwise. */
+    private boolean awaitSpace() {
+        if (!paced
+                || !inFlight.stream().allMatch(Request::isCertainlyNotStored)
+                || inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled)) {
+            return false;
+        }
+        if (spaceDeadline == null) {
+            spaceDeadline = Deadline.after(loop.clock(), SPACE_TIMEOUT);
+        } else if (spaceDeadline.expired(loop.clock())) {
+            return false;
+        }
+        requeue();
+        loop.schedule(SPACE_BACKOFF.toNanos(), () -> {
+            stopped = false;
+            sendWaiting();
+        });
+        return true;
+    }
+
+    private void requeue() {
         while (!inFlight.isEmpty()) {
             Request last = inFlight.removeLast();
             waiting.addFirst(new Request(last.records, last.options, last.response));
         }
-        return true;
     }
 
     private void stopForwarding() {

@@ -32,6 +32,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final OtherProxies proxies;
     private final Placement placement;
     private final WaitingBudget waiting;
+    private final Quotas.Rates rates;
     private final List<StreamShard> shards;
     private final OwnershipTables tables;
     private final StreamTransfers transfers;
@@ -111,7 +113,7 @@ public final class OwnedStreams implements AutoCloseable {
         OwnerWaits waits = new OwnerWaits(registered, proxies, main);
         WriterOpener opener = new WriterOpener(self, namespace.registry().instanceId(), waits, main.clock());
         this.waiting = new WaitingBudget(namespace.metrics());
-        Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
+        this.rates = new Quotas.Rates(limits, main.clock());
         List<OwnershipTable> allTables = new ArrayList<>();
         List<StreamShard> allShards = new ArrayList<>();
         for (Loop loop : loops.all()) {
@@ -325,14 +327,17 @@ public final class OwnedStreams implements AutoCloseable {
      * Appends without a retry after a loss of ownership. This is for callers that have several appends in flight and
      * keep them in order themselves.
      *
+     * @param stream a target that has an id
+     * @param paced whether the caller applies the rate limits itself
      * @param refusal called just before the append; returns the failure with which to reject the append, or null
      */
     CompletableFuture<AppendResult> appendOnce(
             Target stream,
             List<LogRecord> records,
             AppendOptions options,
+            boolean paced,
             Supplier<@Nullable StreamException> refusal) {
-        return submit(stream, Appends.bytes(records), false, writer -> {
+        return shards.get(loops.indexOf(stream.id())).submit(stream, Appends.bytes(records), false, paced, writer -> {
             StreamException refused = refusal.get();
             return refused == null ? writer.append(records, options) : CompletableFuture.failedFuture(refused);
         });
@@ -345,8 +350,34 @@ public final class OwnedStreams implements AutoCloseable {
      * @param hops how many proxies have already forwarded the session
      */
     public Appends openSession(Target stream, int hops) {
+        return newSession(stream, hops, false);
+    }
+
+    /**
+     * Starts a session for a caller that slows its client down. Its appends wait for space in full queues, and are not
+     * delayed or rejected by rate limits. The caller must limit their memory.
+     *
+     * @param pause is told during each call of {@link Appends#append} how long the client must pause, or zero
+     */
+    public Appends openPacedSession(Target stream, Consumer<Duration> pause) {
+        Appends ordered = newSession(stream, 0, true);
+        return new Appends() {
+            @Override
+            public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
+                pause.accept(rates.charge(stream.name(), stream.caller(), Appends.bytes(records)));
+                return ordered.append(records, options);
+            }
+
+            @Override
+            public void close() {
+                ordered.close();
+            }
+        };
+    }
+
+    private Appends newSession(Target stream, int hops, boolean paced) {
         Function<Target, Appends> open =
-                target -> new OrderedAppends(this, proxies, self, target, hops, loops.of(target.id()));
+                target -> new OrderedAppends(this, proxies, self, target, hops, paced, loops.of(target.id()));
         return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identifyForSession(stream), loops, open);
     }
 
@@ -398,7 +429,7 @@ public final class OwnedStreams implements AutoCloseable {
         if (stream.id() == 0) {
             return Futures.own(withId(stream, bytes, target -> submit(target, bytes, mayRetry, step)));
         }
-        return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
+        return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, false, step);
     }
 
     /** Returns the URL of this proxy, which is recorded as the owner of its streams. */

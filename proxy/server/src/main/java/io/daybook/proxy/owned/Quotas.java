@@ -5,6 +5,7 @@ import io.daybook.base.metrics.Counter;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
@@ -28,6 +29,12 @@ final class Quotas {
                     new TokenBuckets(limits.streamRate(), clock),
                     new TokenBuckets(limits.callerRate(), clock),
                     new TokenBuckets(limits.totalRate(), clock));
+        }
+
+        /** Charges an append to all limits, and returns the longest pause that any of them requires. */
+        Duration charge(String stream, String caller, long bytes) {
+            long own = Math.max(streams.charge(stream, bytes), callers.charge(caller, bytes));
+            return Duration.ofNanos(Math.max(own, total.charge(TOTAL_KEY, bytes)));
         }
 
         /** Forgets idle streams and callers. */

@@ -46,12 +46,20 @@ final class StreamShard {
         this.loop = table.loop();
     }
 
-    /** Serves a request for a target that has an id. {@link StreamTask} describes the parameters. */
+    /**
+     * Serves a request for a target that has an id. {@link StreamTask} describes the other parameters.
+     *
+     * @param paced whether the caller applies the rate limits itself
+     */
     <T> Promise<T> submit(
-            Target target, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> operation) {
+            Target target,
+            long bytes,
+            boolean mayRetry,
+            boolean paced,
+            Function<StreamWriter, CompletableFuture<T>> operation) {
         Promise<T> result = loop.promise();
         StreamTask<T> request = new StreamTask<>(target, bytes, mayRetry, operation, result);
-        loop.run(() -> quotas.admit(target, bytes, () -> serve(request), result::completeExceptionally));
+        loop.run(() -> quotas.admit(target, paced ? 0 : bytes, () -> serve(request), result::completeExceptionally));
         return result;
     }
 

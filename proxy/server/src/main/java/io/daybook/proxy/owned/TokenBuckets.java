@@ -5,7 +5,8 @@ import java.util.TreeMap;
 
 /**
  * Measures the rate of requests in bytes per second, separately for each key. Each key may exceed the rate in a burst
- * of two seconds. A request that would have to wait for more than one second is rejected.
+ * of two seconds. A request that would have to wait for more than one second is rejected, unless its caller can be
+ * slowed down afterwards; see {@link #charge}.
  *
  * <p>Thread safety: guarded by this, because a limit applies to all loops of a proxy together.
  */
@@ -16,6 +17,8 @@ final class TokenBuckets {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final long BURST_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
+    // Clients that reconnect instead of pausing must not lock the others out for longer than this.
+    private static final long DEBT_NANOS_MAX = 300_000_000_000L;
     // The fixed cost of a request, which is charged in addition to its content.
     private static final int REQUEST_BYTES = 256;
 
@@ -48,6 +51,20 @@ final class TokenBuckets {
         }
         busyUntilNanos.put(key, start + cost(bytes));
         return wait;
+    }
+
+    /** Charges a request that does not wait, and returns the nanoseconds for which its client must then pause. */
+    long charge(String key, long bytes) {
+        if (isUnlimited()) {
+            return 0;
+        }
+        synchronized (this) {
+            long now = clock.nanos();
+            long before = Math.max(0, busyUntilNanos.getOrDefault(key, now) - now);
+            long debt = Math.max(before, Math.min(before, DEBT_NANOS_MAX) + cost(bytes));
+            busyUntilNanos.put(key, now + debt);
+            return Math.max(0, debt - BURST_NANOS);
+        }
     }
 
     /** Refunds the bytes of an admitted request that another limit has rejected. */

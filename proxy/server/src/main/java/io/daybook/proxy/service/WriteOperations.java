@@ -18,10 +18,12 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.WriterCommand;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * The operations that only the owner of a stream can serve. If the stream has no owner, a proxy first takes ownership.
@@ -69,11 +71,26 @@ public final class WriteOperations {
      * @throws StreamException.Denied if the caller may not append to the stream
      */
     public Appends openSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
+        return checked(stream, owned.openSession(authorizeSession(caller, stream, unreachable), caller.hops()));
+    }
+
+    /**
+     * Opens a session as {@link #openSession} does, with the back-pressure of {@link OwnedStreams#openPacedSession}.
+     *
+     * @throws StreamException.Denied if the caller may not append to the stream
+     */
+    public Appends openPacedSession(Caller caller, StreamRef stream, Consumer<Duration> pause) {
+        return checked(stream, owned.openPacedSession(authorizeSession(caller, stream, Optional.empty()), pause));
+    }
+
+    private static Target authorizeSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
         caller.authorize(Action.APPEND, stream.name());
-        Target target = new Target(stream.name(), stream.idOrZero(), unreachable.orElse(""))
+        return new Target(stream.name(), stream.idOrZero(), unreachable.orElse(""))
                 .presumingAlive()
                 .withCaller(caller.quotaName());
-        Appends ordered = owned.openSession(target, caller.hops());
+    }
+
+    private Appends checked(StreamRef stream, Appends ordered) {
         return new Appends() {
             /** Throws Invalid if there are no records, after which the adapter must not submit further appends. */
             @Override

@@ -49,6 +49,16 @@ class RateLimitTest {
     }
 
     @Test
+    void chargesWithoutRejectingAndLimitsTheDebt() {
+        TokenBuckets buckets = new TokenBuckets(1_000, loop.clock());
+        List<Long> pauses = new ArrayList<>();
+        for (int i = 0; i < 400; i++) {
+            pauses.add(Duration.ofNanos(buckets.charge("key", BYTES)).toSeconds());
+        }
+        assertThat(pauses).startsWith(0L, 0L, 1L, 2L).endsWith(299L, 299L);
+    }
+
+    @Test
     void admitsEverythingWithoutLimit() {
         RateLimit limit = new RateLimit(new TokenBuckets(0, loop.clock()), loop);
         assertThat(offer(limit, 0, 1_000)).isZero();

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.api;
 
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
 public final class ConnectionState implements AutoCloseable {
     private final EventExecutor executor;
     private final Map<Class<?>, Attachment> attachments = new LinkedHashMap<>();
+    private long throttledUntilNanos;
 
     /** A part of the state. It is closed with the connection. */
     public interface Attachment {
@@ -23,11 +25,24 @@ public final class ConnectionState implements AutoCloseable {
     /** Creates the empty state of a connection that runs on {@code executor}. */
     public ConnectionState(EventExecutor executor) {
         this.executor = executor;
+        this.throttledUntilNanos = executor.ticker().nanoTime();
     }
 
     /** Returns the connection's thread. */
     public EventExecutor executor() {
         return executor;
+    }
+
+    /** Keeps the connection from reading a further request for at least {@code delay}. */
+    public void throttle(Duration delay) {
+        if (!delay.isZero() && delay.compareTo(throttleTime()) > 0) {
+            throttledUntilNanos = executor.ticker().nanoTime() + delay.toNanos();
+        }
+    }
+
+    /** Returns how much longer the connection is throttled, or zero. */
+    public Duration throttleTime() {
+        return Duration.ofNanos(Math.max(0, throttledUntilNanos - executor.ticker().nanoTime()));
     }
 
     /** Returns the attachment of a type, which is created at its first use. */

@@ -6,10 +6,11 @@ import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.WriteOperations;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * The append sessions of one connection. All requests in flight for a partition share one session, which stores their
@@ -20,10 +21,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class PartitionSessions {
     private final WriteOperations writes;
+    private final Consumer<Duration> throttle;
     private final Map<StreamRef, Session> sessions = new LinkedHashMap<>();
 
-    PartitionSessions(WriteOperations writes) {
+    /** @param throttle pauses the connection for as long as the rate limits require */
+    PartitionSessions(WriteOperations writes, Consumer<Duration> throttle) {
         this.writes = writes;
+        this.throttle = throttle;
     }
 
     /**
@@ -34,7 +38,7 @@ final class PartitionSessions {
      */
     Session join(Caller caller, StreamRef stream) {
         Session session = sessions.computeIfAbsent(
-                stream, absent -> new Session(stream, writes.openSession(caller, stream, Optional.empty())));
+                stream, absent -> new Session(stream, writes.openPacedSession(caller, stream, throttle)));
         if (session.stopped) {
             throw new StreamException.Throttled(
                     "an earlier batch for stream %s has failed or is overdue; retry".formatted(stream.name()));

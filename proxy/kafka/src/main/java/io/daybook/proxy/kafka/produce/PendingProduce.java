@@ -13,6 +13,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -33,41 +35,51 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One Produce request: it looks up its topics, appends one batch to each partition, and responds when all appends have
- * completed or its timeout has expired.
+ * completed or its timeout has expired. A batch for which there is no memory waits, and so do the batches behind it.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class PendingProduce {
+    /** After converting this much, a request lets the other connections of its thread run. */
+    private static final int TURN_BYTES = 4 << 20;
+
     private final KafkaRequest request;
     private final ProduceRequest produce;
     private final TopicCatalog topics;
     private final ProxyOperations proxy;
     private final UnknownProducerLog unknownProducers;
     private final EventExecutor executor;
-    // The memory of the converted batches. The connection charges the request itself.
-    private final MemoryBudget.Reservation converted;
+    private final ConversionMemory memory;
+    // The memory of the request after its connection has closed. Until then, the connection charges it.
+    private final MemoryBudget.Reservation orphaned;
     private final List<TopicLookup> lookups = new ArrayList<>();
+    private final ArrayDeque<Batch> unstarted = new ArrayDeque<>();
     private final List<Append> appends = new ArrayList<>();
     private final List<Session> joined = new ArrayList<>();
     private final ProduceResponseData results = new ProduceResponseData();
     private final CompletableFuture<@Nullable ProduceResponse> response = new CompletableFuture<>();
+    private long bytesInTurn;
     private @Nullable Future<?> timeout;
     private @Nullable ApiException firstError;
 
     private record TopicLookup(TopicProduceData data, CompletableFuture<Topic> topic) {}
 
+    private record Batch(
+            Topic topic, PartitionProduceData data, PartitionProduceResponse result, ConversionMemory.Charge charge) {}
+
     private record Append(
             Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result) {}
 
     PendingProduce(
-            KafkaRequest request, TopicCatalog topics, StreamService service, UnknownProducerLog unknownProducers) {
+            KafkaRequest request, TopicCatalog topics, StreamService service, ConversionMemory memory, UnknownProducerLog unknownProducers) {
         this.request = request;
         this.produce = request.message(ProduceRequest.class);
         this.topics = topics;
         this.proxy = service.proxies();
         this.unknownProducers = unknownProducers;
         this.executor = request.connection().executor();
-        this.converted = service.memory().requests().newReservation();
+        this.memory = memory;
+        this.orphaned = service.memory().requests().newReservation();
     }
 
     /** Returns the response. With acks=0 there is none, and a failure of any partition fails the future. */
@@ -103,18 +115,51 @@ final class PendingProduce {
         }
     }
 
-    /** Starts the appends. All lookups must be done. */
-    void start(PartitionSessions sessions) {
-        lookups.forEach(lookup -> startTopic(lookup, sessions));
+    /** Takes over the charge for the request, which has yet to start some of its appends. */
+    void onDisconnect() {
+        orphaned.resize(produce.data().size(new ObjectSerializationCache(), request.version()));
+    }
+
+    /**
+     * Starts as many appends as possible. All lookups must be done.
+     *
+     * @return null if all appends have started, or else a future after which the caller must call this method again
+     */
+    @Nullable
+    CompletableFuture<?> startAppends(PartitionSessions sessions) {
+        lookups.forEach(this::queueBatches);
+        lookups.clear();
+        bytesInTurn = 0;
+        while (!unstarted.isEmpty()) {
+            if (bytesInTurn >= TURN_BYTES) {
+                return CompletableFuture.completedFuture(null);
+            }
+            Batch batch = unstarted.getFirst();
+            try {
+                CompletableFuture<?> space = startAppend(batch, sessions);
+                if (space != null) {
+                    return space;
+                }
+            } catch (RuntimeException failure) {
+                batch.charge().close();
+                fail(batch.topic(), batch.result(), ProduceErrors.of(failure));
+            }
+            unstarted.removeFirst();
+        }
+        awaitAppends();
+        return null;
+    }
+
+    private void awaitAppends() {
         if (!appends.isEmpty() && produce.acks() != 0 && produce.timeout() > 0) {
             timeout = executor.schedule(this::respond, produce.timeout(), TimeUnit.MILLISECONDS);
         }
         CompletableFuture.allOf(appends.stream().map(Append::stored).toArray(CompletableFuture<?>[]::new))
-                .whenComplete((stored, failure) -> converted.close())
+                .whenComplete((stored, failure) -> orphaned.close())
                 .whenCompleteAsync((stored, failure) -> finish(), executor);
     }
 
-    private void startTopic(TopicLookup lookup, PartitionSessions sessions) {
+    private void queueBatches(TopicLookup lookup) {
         TopicProduceResponse topicResult =
                 new TopicProduceResponse().setName(lookup.data().name());
         results.responses().add(topicResult);
@@ -124,23 +169,18 @@ final class PendingProduce {
                     .setIndex(partition.index())
                     .setBaseOffset(ProduceResponse.INVALID_OFFSET);
             topicResult.partitionResponses().add(result);
-            Topic topic;
             try {
-                topic = lookup.topic().join();
+                unstarted.add(new Batch(lookup.topic().join(), partition, result, memory.newCharge()));
             } catch (CompletionException failure) {
                 fail(result, ProduceErrors.ofLookup(Futures.cause(failure)));
-                continue;
-            }
-            try {
-                startPartition(topic, partition, result, sessions);
-            } catch (RuntimeException failure) {
-                fail(topic, result, ProduceErrors.of(failure));
             }
         }
     }
 
-    private void startPartition(
-            Topic topic, PartitionProduceData data, PartitionProduceResponse result, PartitionSessions sessions) {
+    /** Starts an append and returns null, or returns the wait for its memory. */
+    private @Nullable CompletableFuture<?> startAppend(Batch sent, PartitionSessions sessions) {
+        Topic topic = sent.topic();
+        PartitionProduceData data = sent.data();
         Topic.Partition partition = topic.partition(data.index());
         if (partition == null) {
             throw new StreamException.NotFound("topic %s has no partition %d".formatted(topic.name(), data.index()));
@@ -149,21 +189,16 @@ final class PendingProduce {
         joined.add(session);
         Converted batch = BatchConversion.convert(data.records(), request.version(), topic.config());
         int bytes = batch.records().body().plainLength();
-        if (bytes <= 2L * data.records().sizeInBytes()) {
-            // The connection has admitted the request, so a copy of a similar size is not refused.
-            converted.resize(converted.bytes() + bytes);
-        } else if (!tryExpand(bytes)) {
-            session.stop();
-            throw converted.rejection();
+        bytesInTurn += bytes;
+        ConversionMemory.Charge charge = sent.charge();
+        if (!charge.tryHold(bytes, data.records().sizeInBytes(), request.connection())) {
+            // Only the conversion reveals the size. Its result is discarded, so that a waiting batch holds nothing.
+            return charge.awaitSpace(bytes);
         }
-        appends.add(new Append(topic, session, session.append(batch), result));
-    }
-
-    /** The budget admits one reservation of any size, so a request whose batches expand beyond half of it has the further ones refused. */
-    private boolean tryExpand(int bytes) {
-        long total = converted.bytes() + bytes;
-        return (converted.bytes() == 0 || total <= converted.budget().capacity() / 2)
-                && converted.tryResizeUnqueued(total, MemoryBudget.Unqueued.FAILS);
+        CompletableFuture<AppendResult> stored =
+                session.append(batch).whenComplete((result, failure) -> charge.close());
+        appends.add(new Append(topic, session, stored, sent.result()));
+        return null;
     }
 
     private void finish() {
@@ -218,7 +253,7 @@ final class PendingProduce {
         }
         result.setBaseOffset(stored.firstOffset());
         // The append time of a duplicate is not known.
-        if (!append.topic().config().eventTimes() && !stored.duplicate()) {
+        if (append.topic().logAppendTime() && !stored.duplicate()) {
             result.setLogAppendTimeMs(stored.timestamp());
         }
     }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.produce;
 
+import io.daybook.base.exec.Loop;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
@@ -12,30 +13,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves Produce. The requests of a connection start their appends in the order of arrival, even if an earlier request
- * has to wait for the metadata of a topic.
+ * has to wait for the metadata of a topic or for memory.
  */
 final class ProduceHandler implements ApiHandler {
     private final StreamService service;
     private final TopicCatalog topics;
+    private final ConversionMemory memory;
     private final UnknownProducerLog unknownProducers = new UnknownProducerLog();
 
-    ProduceHandler(StreamService service, TopicCatalog topics) {
+    ProduceHandler(StreamService service, TopicCatalog topics, Loop loop) {
         this.service = service;
         this.topics = topics;
+        this.memory = new ConversionMemory(service.memory().requests(), loop);
     }
 
     @Override
     public CompletableFuture<@Nullable ProduceResponse> handle(KafkaRequest request) {
-        Pipeline pipeline = request.connection().attachment(Pipeline.class, Pipeline::new);
-        PendingProduce produce = new PendingProduce(request, topics, service, unknownProducers);
-        CompletableFuture<?> lookups = produce.lookUpTopics();
-        pipeline.waiting.add(new Waiting(produce, lookups));
-        pipeline.startReady();
-        if (!pipeline.waiting.isEmpty()) {
-            lookups.whenCompleteAsync(
-                    (found, failure) -> pipeline.startReady(),
-                    request.connection().executor());
-        }
+        Pipeline pipeline = request.connection().attachment(Pipeline.class, () -> new Pipeline(request.connection()));
+        PendingProduce produce = new PendingProduce(request, topics, service, memory, unknownProducers);
+        pipeline.add(new Waiting(produce, produce.lookUpTopics()));
         return produce.response();
     }
 
@@ -44,16 +40,40 @@ final class ProduceHandler implements ApiHandler {
     /** The Produce requests of one connection. */
     private final class Pipeline implements ConnectionState.Attachment {
         private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
-        private final PartitionSessions sessions = new PartitionSessions(service.writes());
+        private final ConnectionState connection;
+        private final PartitionSessions sessions;
 
-        void startReady() {
-            while (!waiting.isEmpty() && waiting.getFirst().lookups().isDone()) {
-                waiting.removeFirst().produce().start(sessions);
+        Pipeline(ConnectionState connection) {
+            this.connection = connection;
+            this.sessions = new PartitionSessions(service.writes(), connection::throttle);
+        }
+
+        void add(Waiting request) {
+            waiting.add(request);
+            if (waiting.size() == 1) {
+                startWaiting();
             }
         }
 
-        /** Does nothing: a producer with acks=0 may disconnect at once, and its requests must still be stored. */
+        // The request itself reports a failed lookup.
+        @SuppressWarnings("FutureReturnValueIgnored")
+        private void startWaiting() {
+            while (!waiting.isEmpty()) {
+                Waiting first = waiting.getFirst();
+                CompletableFuture<?> awaited =
+                        first.lookups().isDone() ? first.produce().startAppends(sessions) : first.lookups();
+                if (awaited != null) {
+                    awaited.whenCompleteAsync((value, failure) -> startWaiting(), connection.executor());
+                    return;
+                }
+                waiting.removeFirst();
+            }
+        }
+
+        /** Lets the requests continue: a producer with acks=0 may disconnect at once, and they must still be stored. */
         @Override
-        public void close() {}
+        public void close() {
+            waiting.forEach(request -> request.produce().onDisconnect());
+        }
     }
 }

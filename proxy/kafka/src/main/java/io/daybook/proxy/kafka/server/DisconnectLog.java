@@ -66,6 +66,14 @@ final class DisconnectLog {
         return Reason.FAILED;
     }
 
+    /** Logs that a batch was too large to be received. Most clients do not show the message of the response. */
+    void reportSkippedBatch(InetSocketAddress client, String reason) {
+        closures.log(
+                "refused a batch of the Kafka client at " + client.getHostString() + ":" + client.getPort(),
+                reason,
+                SystemClock.INSTANCE.nanos());
+    }
+
     private static boolean isDenial(Throwable cause) {
         return cause instanceof StreamException.Denied
                 || cause instanceof StreamException.Unauthenticated

@@ -26,7 +26,12 @@ final class FieldCounter extends ByteBufferAccessor {
     }
 
     private void count() {
-        if (++fields > FIELDS_MAX) {
+        checkCount(++fields);
+    }
+
+    /** Refuses a request with too many fields. */
+    static void checkCount(int fields) {
+        if (fields > FIELDS_MAX) {
             throw new Disconnect(Reason.OVERSIZED, "a request has more than %d fields".formatted(FIELDS_MAX));
         }
     }

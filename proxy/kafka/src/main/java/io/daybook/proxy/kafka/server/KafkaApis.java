@@ -24,7 +24,7 @@ final class KafkaApis implements AutoCloseable {
         closers.push(metadata::close);
         TopicAdminApis.register(
                 apis, service.topics(), metadata.catalog(), metadata.brokers().self(), config.kafka(), brokerConfigs());
-        ProduceApis.register(apis, service, metadata.catalog());
+        ProduceApis.register(apis, service, metadata.catalog(), components.loop());
         ReadApis.register(apis, metadata.catalog(), service, components);
         closers.push(new GroupApis(apis, metadata.catalog(), metadata.brokers(), service, components)::close);
     }

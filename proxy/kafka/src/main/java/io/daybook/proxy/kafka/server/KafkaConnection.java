@@ -5,6 +5,7 @@ import io.daybook.namespace.access.Identity;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
+import io.daybook.proxy.kafka.server.ProduceSplitter.Part;
 import io.daybook.proxy.kafka.server.RequestFrames.Frame;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.ServiceLimits;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -33,6 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
@@ -46,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Consecutive Produce requests are in flight together, and so are consecutive OffsetCommit requests. Any other
  * request runs alone, as on a Kafka broker. It therefore sees the effects of the earlier ones, and a connection holds
  * at most one large response. The socket is not read while a received request has to wait.
+ *
+ * <p>A throttled connection pauses between requests. It then holds no memory of the budget, and a large request does
+ * not run into the client's timeout.
  *
  * <p>A connection is {@code OPEN}, then possibly {@code FINISHING}, in which it discards its input and sends the
  * remaining responses, and then {@code CLOSED}.
@@ -63,6 +69,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** Longer than the nine minutes after which the Java client closes an idle connection itself. */
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+
+    /** The parts of a split request have only one batch each, so more of them may be in flight than of requests. */
+    private static final int PARTS_IN_FLIGHT_MAX = 64;
 
     private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(10);
     private static final ListenerName LISTENER = new ListenerName("kafka");
@@ -86,6 +95,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private final KafkaPortMetrics metrics;
     private final RequestFrames frames;
     private final ResponseSender sender;
+    private final MergedProduceResponse merged;
     private final ConnectionAccess access;
     private final ConnectionState state;
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
@@ -99,8 +109,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private boolean closeQueued;
     private boolean countedAsUnauthenticated;
     private @Nullable Future<?> timer;
+    private @Nullable Future<?> throttleTimer;
     private long phaseStartNanos;
     private long lastRequestNanos;
+    // When the newest request started, and whether it has further parts.
+    private long requestStartNanos;
+    private boolean partsFollow;
     // When the client was first seen to owe the rest of the current frame, or null.
     private @Nullable Long incompleteSinceNanos;
 
@@ -115,8 +129,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         this.client = client;
         this.resources = resources;
         this.metrics = metrics;
-        this.frames = new RequestFrames(resources.memory().requests(), loop, this::scheduleAdvance, this::abortLater);
+        this.frames = new RequestFrames(resources.memory().requests(), resources.apis(), loop, this::scheduleAdvance, this::abortLater);
         this.sender = new ResponseSender(channel, resources.memory().responses(), this::abortLater);
+        this.merged = new MergedProduceResponse(resources.memory().responses());
         this.access = new ConnectionAccess(
                 resources.authenticator(),
                 resources.acceptsTokens(),
@@ -213,7 +228,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             if (!inFlight.isEmpty() && !isPipelined(inFlight.getFirst())) {
                 cancelInFlight();
             }
-            finish(null);
+            if (inFlight.isEmpty()) {
+                finish(null);
+            }
         }
         if (phase == Phase.FINISHING && inFlight.isEmpty() && !closeQueued) {
             closeQueued = true;
@@ -226,15 +243,16 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** Starts the next request, and returns whether there was one that could start. */
     private boolean startNext() {
-        if (inFlight.size() >= ServiceLimits.SESSION_APPENDS_MAX
+        if (inFlight.size() >= (frames.isSplitting() ? PARTS_IN_FLIGHT_MAX : ServiceLimits.SESSION_APPENDS_MAX)
                 || bytesInFlight >= ServiceLimits.SESSION_BYTES_MAX
-                || !channel.isWritable()) {
+                || !channel.isWritable()
+                || pauseIfThrottled()) {
             return false;
         }
         boolean bareToken = access.awaitsBareToken();
         try {
             if (next == null) {
-                int sizeMax = access.isAuthenticated() ? ServiceLimits.REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
+                int sizeMax = access.isAuthenticated() ? ProduceSplitter.REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
                 next = frames.poll(sizeMax, inFlight.isEmpty(), bareToken);
             }
             Frame frame = next;
@@ -242,13 +260,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 return false;
             }
             incompleteSinceNanos = null;
-            long startNanos = now();
+            if (!partsFollow) {
+                requestStartNanos = now();
+            }
+            partsFollow = frames.isSplitting();
             ParsedRequest request =
                     bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
-            var response = dispatch(request);
+            Part part = frame.part();
+            String refusal = part == null ? null : part.refusal();
+            CompletableFuture<? extends @Nullable AbstractResponse> response =
+                    refusal == null ? dispatch(request) : refuseBatch(request, refusal);
             next = null;
             bytesInFlight += frame.bytes().capacity();
-            inFlight.add(new InFlight(frame, request.header(), bareToken, startNanos, response));
+            inFlight.add(new InFlight(frame, request.header(), bareToken, requestStartNanos, response));
             if (!response.isDone()) {
                 response.whenComplete((value, failure) -> scheduleAdvance());
             }
@@ -257,6 +281,26 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             finish(failure);
             return false;
         }
+    }
+
+    /** Returns whether the next request has to wait for a rate limit, and if so, advances again afterwards. */
+    private boolean pauseIfThrottled() {
+        if (next != null || frames.isWithinRequest() || !frames.hasUnread()) {
+            return false;
+        }
+        long nanos = state.throttleTime().toNanos();
+        if (nanos > 0 && (throttleTimer == null || throttleTimer.isDone())) {
+            throttleTimer = channel.eventLoop().schedule(this::scheduleAdvance, nanos, TimeUnit.NANOSECONDS);
+        }
+        return nanos > 0;
+    }
+
+    private CompletableFuture<AbstractResponse> refuseBatch(ParsedRequest request, String reason) {
+        resources.log().reportSkippedBatch(client, reason);
+        RecordTooLargeException failure = new RecordTooLargeException(reason);
+        // A request with acks=0 has no error response.
+        AbstractResponse response = request.body().getErrorResponse(failure);
+        return response == null ? CompletableFuture.failedFuture(failure) : CompletableFuture.completedFuture(response);
     }
 
     private static boolean canFollow(Frame frame, InFlight previous) {
@@ -298,7 +342,16 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             InFlight request = removeFirst();
             lastRequestNanos = now();
             try {
-                AbstractResponse response = request.response().join();
+                Part part = request.frame().part();
+                AbstractResponse response =
+                        part == null ? request.response().join() : merged.add(part, request.response());
+                if (part != null && !part.isLast()) {
+                    continue;
+                }
+                if (response instanceof ProduceResponse) {
+                    response.maybeSetThrottleTimeMs(
+                            (int) Math.min(Integer.MAX_VALUE, state.throttleTime().toMillis()));
+                }
                 metrics.onServed(request.header().apiKey(), response, lastRequestNanos - request.startNanos());
                 if (request.bareToken()) {
                     // This exchange has no error response, so a client learns of a rejection from the disconnect.
@@ -345,9 +398,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         } else if (incompleteSinceNanos != null
                 && now - incompleteSinceNanos >= ServiceLimits.REQUEST_TIMEOUT.toNanos()) {
             abort(timeout("send the whole request", ServiceLimits.REQUEST_TIMEOUT));
-        } else if (inFlight.isEmpty() && !frames.awaitsClient() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) {
+        } else if (isIdle() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) {
             finish(null);
         }
+    }
+
+    /** A request that waits for memory or a rate limit keeps a connection open, unless its client reads no responses. */
+    private boolean isIdle() {
+        return inFlight.isEmpty() && !frames.awaitsClient() && !(frames.hasUnread() && channel.isWritable());
     }
 
     private static Disconnect timeout(String action, Duration limit) {
@@ -395,7 +453,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             timer.cancel(false);
             metrics.connections.add(-1);
         }
+        if (throttleTimer != null) {
+            throttleTimer.cancel(false);
+        }
         stopCountingAsUnauthenticated();
+        merged.close();
         access.close();
         cancelInFlight();
         state.close();

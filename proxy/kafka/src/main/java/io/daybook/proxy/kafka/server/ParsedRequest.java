@@ -19,6 +19,8 @@ import org.apache.kafka.common.utils.Utils;
 record ParsedRequest(RequestHeader header, AbstractRequest body) {
     // Every version of the header begins with the fields of this version.
     private static final short COMMON_HEADER_VERSION = 1;
+    // A topic with one batch of the smallest size has six fields in 78 bytes.
+    private static final long PRODUCE_OBJECTS_RATIO_MAX = 6;
 
     /**
      * Parses a frame, and adds the resulting objects to its reservation.
@@ -27,6 +29,10 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
      */
     static ParsedRequest parse(Frame frame, AnnouncedApis apis) {
         ByteBuffer bytes = frame.bytes();
+        ProduceSplitter.Part part = frame.part();
+        if (part != null) {
+            return part.toRequest(bytes);
+        }
         short id = frame.apiKey();
         short version = bytes.getShort(Short.BYTES);
         try {
@@ -41,7 +47,7 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
                 header.setClientId("");
             }
             AbstractRequest body = AbstractRequest.parseRequest(key, version, fields).request;
-            charge(frame.memory(), fields.objectBytes());
+            charge(frame, fields.objectBytes());
             return new ParsedRequest(new RequestHeader(header, headerVersion), body);
         } catch (Disconnect refused) {
             throw refused;
@@ -65,14 +71,18 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
     private static ParsedRequest unsupported(RequestHeaderData header) {
         short version = header.requestApiVersion();
         if (header.requestApiKey() != ApiKeys.API_VERSIONS.id) {
-            throw new Disconnect(
-                    Reason.UNSUPPORTED,
-                    "the client '%s' requested %s, which Daybook does not support; see docs/kafka.md"
-                            .formatted(header.clientId(), describe(header.requestApiKey(), version)));
+            throw notSupported(header.clientId(), header.requestApiKey(), version);
         }
         return new ParsedRequest(
                 new RequestHeader(header.setRequestApiVersion((short) 0), COMMON_HEADER_VERSION),
                 new ApiVersionsRequest(new ApiVersionsRequestData(), (short) 0, version));
+    }
+
+    static Disconnect notSupported(String clientId, short id, short version) {
+        return new Disconnect(
+                Reason.UNSUPPORTED,
+                "the client '%s' requested %s, which Daybook does not support; see docs/kafka.md"
+                        .formatted(clientId, describe(id, version)));
     }
 
     private static String describe(short id, short version) {
@@ -81,14 +91,18 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
 
     /**
      * The objects exist already, so they may overdraw the budget, which makes later frames wait. The overdraft is
-     * limited, because many frames may have been admitted at their smaller size.
+     * limited, because many frames may have been admitted at their smaller size. Produce requests with real batches
+     * need no limit, because their objects are in proportion to their frames.
      */
-    private static void charge(Reservation memory, long objectBytes) {
+    private static void charge(Frame frame, long objectBytes) {
         if (objectBytes <= RequestFrames.FREE_BYTES) {
             return;
         }
+        Reservation memory = frame.memory();
         MemoryBudget budget = memory.budget();
-        if (budget.used() - memory.bytes() > budget.capacity() / 2 * 3) {
+        boolean proportionate = frame.apiKey() == ApiKeys.PRODUCE.id
+                && objectBytes <= PRODUCE_OBJECTS_RATIO_MAX * frame.bytes().capacity();
+        if (!proportionate && budget.used() - memory.bytes() > budget.capacity() / 2 * 3) {
             throw new Disconnect(
                     Reason.OVERLOADED, String.valueOf(memory.rejection().getMessage()));
         }

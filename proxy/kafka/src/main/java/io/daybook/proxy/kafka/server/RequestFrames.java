@@ -3,16 +3,19 @@ package io.daybook.proxy.kafka.server;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
+import io.daybook.proxy.kafka.server.ProduceSplitter.Part;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.transport.RequestMemory;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.function.Consumer;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * larger than those of clients with default settings stays out of the budget's queue and retries instead, so that a few
  * slow senders of such frames cannot hold up all other requests.
  *
+ * <p>A Produce request above {@link ServiceLimits#REQUEST_BYTES_MAX} becomes one frame for each of its batches.
+ *
  * <p>Frames are on the heap and are not pooled, because a handler may still use one after its connection has closed.
  *
  * <p>Thread safety: confined to the connection's thread.
@@ -31,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class RequestFrames implements AutoCloseable {
     /** A request up to this size is served even while the budget is exhausted, if no other request is in flight. */
     static final int FREE_BYTES = 4 << 10;
+
+    /** The longest wait for memory. It is generous, because closing a connection drops records sent with acks=0. */
+    static final Duration MEMORY_TIMEOUT = Duration.ofMinutes(10);
 
     // The API key, the version, the correlation id and the length of the client id.
     private static final int HEADER_BYTES_MIN = 10;
@@ -40,20 +48,23 @@ final class RequestFrames implements AutoCloseable {
     private static final int TLS_HANDSHAKE_PREFIX = 0x1603;
     private static final byte[] EMPTY = {};
 
-    /** A request without its size field. The receiver must close {@code memory}. */
-    record Frame(ByteBuffer bytes, Reservation memory) {
+    /** A request without its size field, or the batch of {@code part}. The receiver must close {@code memory}. */
+    record Frame(ByteBuffer bytes, Reservation memory, @Nullable Part part) {
         short apiKey() {
-            return bytes.getShort(0);
+            return part == null ? bytes.getShort(0) : ApiKeys.PRODUCE.id;
         }
     }
 
     private final MemoryBudget budget;
+    private final AnnouncedApis apis;
     private final Loop loop;
     private final Runnable resume;
     private final Consumer<Disconnect> disconnect;
     private final ArrayDeque<ByteBuf> unread = new ArrayDeque<>();
+    private @Nullable ProduceSplitter splitter;
 
     // The state of the current frame.
+    private @Nullable Part part;
     private int sizeFieldBytes;
     private int size;
     private byte[] body = EMPTY;
@@ -69,8 +80,9 @@ final class RequestFrames implements AutoCloseable {
      * @param resume called when {@link #poll} can continue after a wait for memory
      * @param disconnect closes the connection; called on any thread
      */
-    RequestFrames(MemoryBudget budget, Loop loop, Runnable resume, Consumer<Disconnect> disconnect) {
+    RequestFrames(MemoryBudget budget, AnnouncedApis apis, Loop loop, Runnable resume, Consumer<Disconnect> disconnect) {
         this.budget = budget;
+        this.apis = apis;
         this.loop = loop;
         this.resume = resume;
         this.disconnect = disconnect;
@@ -93,7 +105,17 @@ final class RequestFrames implements AutoCloseable {
 
     /** Returns whether a frame has begun, and only the client keeps it from being complete. */
     boolean awaitsClient() {
-        return sizeFieldBytes > 0 && unread.isEmpty();
+        return isWithinRequest() && unread.isEmpty();
+    }
+
+    /** Returns whether {@link #poll} has consumed some, but not all, of a request. */
+    boolean isWithinRequest() {
+        return sizeFieldBytes > 0;
+    }
+
+    /** Returns whether the next frame is a part of a large Produce request. */
+    boolean isSplitting() {
+        return splitter != null;
     }
 
     /**
@@ -105,26 +127,52 @@ final class RequestFrames implements AutoCloseable {
      */
     @Nullable
     Frame poll(int sizeMax, boolean alone, boolean bareToken) {
-        while (awaited == null && retry == null && !unread.isEmpty()) {
-            ByteBuf input = unread.getFirst();
-            if (sizeFieldBytes < Integer.BYTES) {
-                size = size << 8 | input.readUnsignedByte();
-                if (++sizeFieldBytes == Integer.BYTES) {
-                    checkSize(sizeMax, bareToken);
-                    light = budget.demand().add(this, size);
-                    memory.expedite(light);
+        while (awaited == null && retry == null) {
+            // The last part of a split request may need no further input.
+            ByteBuf input = unread.isEmpty() ? Unpooled.EMPTY_BUFFER : unread.getFirst();
+            if (splitter != null && part == null) {
+                part = splitter.poll(input);
+                if (part != null) {
+                    begin(part.batchBytes());
                 }
+            } else if (unread.isEmpty()) {
+                return null;
+            } else if (sizeFieldBytes < Integer.BYTES) {
+                readSizeByte(input, sizeMax, bareToken);
             } else if (filled < body.length || grow(input.readableBytes(), alone)) {
                 copy(input);
             }
-            if (!input.isReadable()) {
+            if (!unread.isEmpty() && !input.isReadable()) {
                 unread.removeFirst().release();
             }
-            if (filled > 0 && filled == size) {
+            if (filled == size && (filled > 0 || part != null)) {
                 return finish();
+            }
+            if (unread.isEmpty()) {
+                return null;
             }
         }
         return null;
+    }
+
+    private void readSizeByte(ByteBuf input, int sizeMax, boolean bareToken) {
+        size = size << 8 | input.readUnsignedByte();
+        if (++sizeFieldBytes < Integer.BYTES) {
+            return;
+        }
+        checkSize(bareToken ? Math.min(sizeMax, ServiceLimits.REQUEST_BYTES_MAX) : sizeMax, bareToken);
+        if (size <= ServiceLimits.REQUEST_BYTES_MAX) {
+            begin(size);
+        } else {
+            long affordable = budget.capacity() / 2 / RequestMemory.COPIES;
+            splitter = new ProduceSplitter(size, Math.max(ServiceLimits.REQUEST_BYTES_MAX, affordable), apis);
+        }
+    }
+
+    private void begin(int frameBytes) {
+        size = frameBytes;
+        light = budget.demand().add(this, size) && splitter == null;
+        memory.expedite(light);
     }
 
     private void checkSize(int sizeMax, boolean bareToken) {
@@ -185,7 +233,7 @@ final class RequestFrames implements AutoCloseable {
 
     private void retryLater() {
         if (retryDeadline == null) {
-            retryDeadline = Deadline.after(loop.clock(), ServiceLimits.REQUEST_TIMEOUT);
+            retryDeadline = Deadline.after(loop.clock(), MEMORY_TIMEOUT);
         } else if (retryDeadline.remainingNanos(loop.clock()) <= 0) {
             throw overloaded();
         }
@@ -207,7 +255,7 @@ final class RequestFrames implements AutoCloseable {
         Reservation missing = budget.newReservation();
         awaited = missing;
         missing.expedite(light);
-        missing.reserve(charge(size) - memory.bytes(), ServiceLimits.REQUEST_TIMEOUT, loop)
+        missing.reserve(charge(size) - memory.bytes(), MEMORY_TIMEOUT, loop)
                 .thenAccept(granted -> {
                     if (awaited != missing) {
                         return;
@@ -229,8 +277,12 @@ final class RequestFrames implements AutoCloseable {
 
     private Frame finish() {
         memory.clientDone();
-        Frame frame = new Frame(ByteBuffer.wrap(body), memory);
-        sizeFieldBytes = 0;
+        Frame frame = new Frame(ByteBuffer.wrap(body), memory, part);
+        if (part == null || part.isLast()) {
+            splitter = null;
+            sizeFieldBytes = 0;
+        }
+        part = null;
         size = 0;
         body = EMPTY;
         filled = 0;

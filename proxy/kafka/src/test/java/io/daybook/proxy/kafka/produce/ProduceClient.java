@@ -62,10 +62,13 @@ final class ProduceClient implements AutoCloseable {
 
     /** Returns the next response's results for the partitions of its only topic. */
     List<PartitionProduceResponse> receiveAll() throws IOException {
+        return receiveResponse().data().responses().iterator().next().partitionResponses();
+    }
+
+    ProduceResponse receiveResponse() throws IOException {
         DataInputStream input = new DataInputStream(socket.getInputStream());
         ByteBuffer frame = ByteBuffer.wrap(input.readNBytes(input.readInt()));
-        ProduceResponse response = (ProduceResponse) AbstractResponse.parseResponse(frame, unanswered.remove());
-        return response.data().responses().iterator().next().partitionResponses();
+        return (ProduceResponse) AbstractResponse.parseResponse(frame, unanswered.remove());
     }
 
     PartitionProduceResponse call(ProduceRequestData request) throws IOException {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.daybook.base.config.DataSize;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
@@ -22,7 +21,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -31,7 +29,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -112,29 +109,6 @@ final class ProduceHandlerTest {
         assertThat(results.get(299).get().offset()).isEqualTo(299);
         assertThat(results.get(299).get().timestamp()).isEqualTo(1_299);
         assertThat(assertStored(DAYBOOK, 300).get(299).content().eventTime()).isEqualTo(1_299);
-    }
-
-    @Test
-    void refusesTheBatchesOfARequestThatExpandBeyondTheMemory() throws Exception {
-        MemoryRecords zeros =
-                MemoryRecords.withRecords(Compression.zstd().build(), new SimpleRecord(new byte[900_000]));
-        ProduceRequestData request = request(topic, 0, zeros);
-        request.topicData()
-                .iterator()
-                .next()
-                .setPartitionData(Collections.nCopies(20, new PartitionProduceData().setRecords(zeros)));
-        try (KafkaProxies small = new KafkaProxies();
-                ProduceClient limited = new ProduceClient(small.start(KafkaProxies.CONFIG.toBuilder()
-                        .memory(DataSize.mebibytes(24))
-                        .build()));
-                Daybook daybook = connect(small.namespace())) {
-            daybook.create(topic, EVENT_TIMES);
-            limited.send(request);
-
-            assertThat(limited.receiveAll())
-                    .filteredOn(result -> result.errorCode() == Errors.NONE.code())
-                    .hasSize(2);
-        }
     }
 
     @Test

@@ -47,7 +47,7 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
     EmbeddedConnections(Authenticator authenticator) {
         ApiRegistry registry = new ApiRegistry();
         for (ApiKeys key : List.of(ApiKeys.PRODUCE, ApiKeys.METADATA)) {
-            registry.add(key, 0, 9, request -> {
+            registry.add(key, 0, key == ApiKeys.PRODUCE ? 13 : 9, request -> {
                 Call call = new Call(request, new CompletableFuture<>());
                 calls.add(call);
                 return call.response();

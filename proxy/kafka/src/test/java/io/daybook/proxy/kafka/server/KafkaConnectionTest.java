@@ -82,9 +82,11 @@ final class KafkaConnectionTest {
                 arguments(ints(0), "malformed", "0 is not the size"),
                 arguments(ints(0x16030102), "malformed", "the client uses TLS"),
                 arguments(
-                        ints(ServiceLimits.REQUEST_BYTES_MAX + 1),
+                        ints(ProduceSplitter.REQUEST_BYTES_MAX + 1),
                         "oversized",
-                        "the limit is 8388608; lower the client's max.request.size"),
+                        "the limit is 104857600; lower the client's max.request.size"),
+                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1, 0x30001, 0, 0), "oversized", "only Produce requests"),
+                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1, 1, 0, 0), "unsupported", "Produce version 1"),
                 arguments(frame(3, 1, ints(Integer.MAX_VALUE)), "malformed", "Metadata version 1"),
                 arguments(frame(3, 1, ints(1, 0x7fff0000)), "malformed", "Metadata version 1"),
                 arguments(frame(36, 1, ints(Integer.MAX_VALUE)), "malformed", "SaslAuthenticate version 1"),
@@ -276,6 +278,8 @@ final class KafkaConnectionTest {
             others.resize(BUDGET_BYTES);
             send(channel, ints(size, 0));
             port.pass(ServiceLimits.REQUEST_TIMEOUT.plus(SECOND));
+            assertThat(channel.isOpen()).isTrue();
+            port.pass(RequestFrames.MEMORY_TIMEOUT);
         }
         assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", "overloaded"))
                 .isOne();
