@@ -38,6 +38,9 @@ public interface MetadataCache {
     /** Describes a stream for a client that knows only its name. Also fails as {@link View#checkNameConfirmed} does. */
     CompletableFuture<StreamInfo> describeConfirmed(StreamId id);
 
+    /** Returns the offset after the last record that this process's open writer has acknowledged, or 0 if it has none. */
+    long acknowledgedTail(StreamId id);
+
     /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
     CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
 

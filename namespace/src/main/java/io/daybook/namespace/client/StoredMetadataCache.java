@@ -110,6 +110,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         });
     }
 
+    @Override
+    public long acknowledgedTail(StreamId id) {
+        return components.writers().committedTail(id);
+    }
+
     private NamedStream handle(String name, StreamId id) {
         return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), reads);
     }

@@ -19,7 +19,9 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterCommand;
 import java.time.Duration;
@@ -297,6 +299,27 @@ public final class OwnedStreams implements AutoCloseable {
     /** Returns whether this proxy has an open writer under this name. */
     public boolean owns(String name) {
         return ownedIds.containsKey(name);
+    }
+
+    /**
+     * Returns the offset after the last acknowledged record of a stream, or nothing if this proxy does not own it. Unlike
+     * {@link #barrier}, this needs no write, and does not detect a takeover that the writer has not noticed.
+     */
+    public OptionalLong acknowledgedTail(String name, StreamId id) {
+        if (ownedIds.getOrDefault(name, 0L) != id.value()) {
+            return OptionalLong.empty();
+        }
+        long tail = namespace.cache().acknowledgedTail(id);
+        // The writer may have closed meanwhile.
+        return owns(name) ? OptionalLong.of(tail) : OptionalLong.empty();
+    }
+
+    /** Returns whether an owner is a registered proxy, and no successor has registered at its address. */
+    public boolean isRunning(StreamOwner owner) {
+        return registered.contains(owner.instanceId())
+                && registered.all().stream()
+                        .filter(proxy -> proxy.address().equals(owner.address()))
+                        .allMatch(proxy -> proxy.instanceId().equals(owner.instanceId()));
     }
 
     /** Returns whether a proxy is registered and has not failed to respond recently. */

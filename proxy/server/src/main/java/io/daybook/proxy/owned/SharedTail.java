@@ -236,21 +236,22 @@ final class SharedTail {
     @Nullable
     Records take(long offset, int maxRecords, long maxBytes) {
         Iterator<Chunk> newestFirst = chunks.descendingIterator();
-        Chunk found = null;
+        ArrayDeque<Chunk> unread = new ArrayDeque<>();
         while (newestFirst.hasNext()) {
             Chunk chunk = newestFirst.next();
             boolean endsAfterOffset = offset < chunk.next();
             if (!endsAfterOffset && !(chunk.content().endOfStream() && offset == next)) {
                 break;
             }
-            found = chunk;
+            unread.addFirst(chunk);
         }
+        Chunk found = unread.peek();
         if (found == null) {
             return null;
         }
         Records all = found.content();
         if (!all.batches().isEmpty()) {
-            return batches(all, offset, maxBytes);
+            return batches(unread, offset, maxBytes);
         }
         int from = (int) (offset - found.first());
         int to = from;
@@ -262,21 +263,24 @@ final class SharedTail {
     }
 
     /**
-     * Returns the batches of {@code all} that end after {@code offset}. Stops after the batch that brings the total
+     * Returns the batches of {@code unread} that end after {@code offset}. Stops after the batch that brings the total
      * size to {@code maxBytes}.
      */
-    private static Records batches(Records all, long offset, long maxBytes) {
+    private static Records batches(ArrayDeque<Chunk> unread, long offset, long maxBytes) {
         List<StoredBatch> selected = new ArrayList<>();
         long bytes = 0;
-        for (StoredBatch batch : all.batches()) {
-            if (batch.endOffset() > offset && bytes < maxBytes) {
-                selected.add(batch);
-                bytes += batch.bytes().length;
+        for (Chunk chunk : unread) {
+            for (StoredBatch batch : chunk.content().batches()) {
+                if (bytes >= maxBytes) {
+                    return new Records(List.of(), false, List.of(), selected);
+                }
+                if (batch.endOffset() > offset) {
+                    selected.add(batch);
+                    bytes += batch.bytes().length;
+                }
             }
         }
-        long end =
-                selected.isEmpty() ? offset : selected.get(selected.size() - 1).endOffset();
-        return new Records(List.of(), all.endOfStream() && end == all.endOffset(end), List.of(), selected);
+        return new Records(List.of(), unread.getLast().content().endOfStream(), List.of(), selected);
     }
 
     /**

@@ -273,7 +273,17 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     @Override
     public CompletableFuture<TailInfo> tail(Route route) {
+        return queryTail(route, false);
+    }
+
+    @Override
+    public CompletableFuture<TailInfo> committedTail(Route route) {
+        return queryTail(route, true);
+    }
+
+    private CompletableFuture<TailInfo> queryTail(Route route, boolean committed) {
         TailRequest request = TailRequest.newBuilder()
+                .setCommitted(committed)
                 .setStream(route.name())
                 .setId(route.id().value())
                 .setHops(route.hops())

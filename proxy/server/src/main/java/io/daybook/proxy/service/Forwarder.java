@@ -36,6 +36,11 @@ public interface Forwarder {
     /** Forwards {@link WriteOperations#tail}. */
     CompletableFuture<TailInfo> tail(Route route);
 
+    /** Calls {@link ReadOperations#committedTail} at the owner. The default costs a write, and is as recent. */
+    default CompletableFuture<TailInfo> committedTail(Route route) {
+        return tail(route);
+    }
+
     /** Forwards {@link WriteOperations#lastSequence}. */
     CompletableFuture<OptionalLong> lastSequence(Route route, long producer);
 

@@ -121,6 +121,20 @@ public final class WriteOperations {
                 cleanup -> router.route(caller, stream, 0, true, this::localTail, forwarder::tail));
     }
 
+    /**
+     * Returns an offset after every record that another proxy's open writer has acknowledged. Unlike {@link #tail}, this
+     * neither writes to the stream nor keeps it owned.
+     *
+     * @param stream must have an id
+     * @param owner the URL of that proxy
+     */
+    public CompletableFuture<TailInfo> tailKnownTo(Caller caller, StreamRef stream, String owner) {
+        Forwarder.Route route = new Forwarder.Route(
+                owner, stream.name(), stream.id().orElseThrow(), caller.hops() + 1, caller.quotaName());
+        return dispatcher.run(
+                caller, Action.TAIL, stream, cleanup -> owned.whileRegistered(owner, forwarder.committedTail(route)));
+    }
+
     private CompletableFuture<TailInfo> localTail(Target target) {
         return owned.barrier(target)
                 .thenApply(tail -> new TailInfo(tail, OptionalLong.empty(), false))

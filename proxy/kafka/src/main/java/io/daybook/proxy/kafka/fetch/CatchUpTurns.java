@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.IntSupplier;
 
 /**
  * Limits how many partitions of one connection catch up concurrently. Each of them needs a private reader and a buffer,
@@ -14,11 +15,11 @@ import java.util.Set;
  * <p>Thread safety: confined to the connection's thread.
  */
 final class CatchUpTurns {
-    private static final int TURNS_MAX = 16;
     // Long enough to amortize the opening of a reader.
     private static final long TURN_NANOS = 200_000_000;
 
     private final Clock clock;
+    private final IntSupplier turnsMax;
     // The holders of turns, with the times at which their turns began.
     private final Map<Holder, Long> holders = new LinkedHashMap<>();
     private final Set<Holder> waiting = new LinkedHashSet<>();
@@ -29,7 +30,9 @@ final class CatchUpTurns {
         void onTurn();
     }
 
-    CatchUpTurns(Clock clock) {
+    /** @param turnsMax supplies the current limit, which is at least 1 */
+    CatchUpTurns(Clock clock, IntSupplier turnsMax) {
+        this.turnsMax = turnsMax;
         this.clock = clock;
     }
 
@@ -38,7 +41,7 @@ final class CatchUpTurns {
         if (holders.containsKey(holder)) {
             return true;
         }
-        if (holders.size() < TURNS_MAX) {
+        if (waiting.isEmpty() && holders.size() < turnsMax.getAsInt()) {
             holders.put(holder, clock.nanos());
             return true;
         }
@@ -57,6 +60,14 @@ final class CatchUpTurns {
         return began != null && clock.nanos() - began > nanos;
     }
 
+    boolean isHolder(Holder holder) {
+        return holders.containsKey(holder);
+    }
+
+    boolean isWaiting(Holder holder) {
+        return waiting.contains(holder);
+    }
+
     boolean hasWaiters() {
         return !waiting.isEmpty();
     }
@@ -64,7 +75,8 @@ final class CatchUpTurns {
     /** Ends the turn of {@code holder}, or its wait for one. */
     void leave(Holder holder) {
         waiting.remove(holder);
-        if (holders.remove(holder) != null && !waiting.isEmpty()) {
+        holders.remove(holder);
+        while (!waiting.isEmpty() && holders.size() < turnsMax.getAsInt()) {
             Holder next = waiting.iterator().next();
             waiting.remove(next);
             holders.put(next, clock.nanos());

@@ -8,7 +8,9 @@ import io.daybook.proxy.service.ReadOperations;
 record FetchComponents(
         PartitionStreams streams,
         LatestOffsets latest,
+        HighWatermarks watermarks,
         ReadOperations reads,
         MemoryBudget responses,
+        MemoryBudget readers,
         ConvertedBatches converted,
         Clock clock) {}

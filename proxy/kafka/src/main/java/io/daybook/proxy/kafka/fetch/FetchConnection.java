@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.LinkedHashMap;
@@ -12,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -19,7 +22,7 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches of one connection, and the readers that are kept between them. A connection has at most one fetch
+ * The fetches of one connection, and the session and the readers that are kept between them. A connection has at most one fetch
  * in flight.
  *
  * <p>Thread safety: confined to the connection's thread.
@@ -28,54 +31,72 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private static final long SWEEP_INTERVAL_MILLIS = 250;
     private static final long SUSPEND_AFTER_NANOS = 1_000_000_000;
     private static final long CLOSE_AFTER_NANOS = 60_000_000_000L;
+    // The read-ahead of idle partitions is dropped above this fraction of the budget, long before memory is scarce.
+    private static final int IDLE_MEMORY_DIVISOR = 4;
+    private static final int TURNS_MIN = 16;
+    private static final int TURNS_MAX = 64;
+    private static final long BUDGET_BYTES_PER_TURN = 8 << 20;
 
     private final FetchComponents components;
     private final EventExecutor executor;
     private final Clock clock;
     private final CatchUpTurns turns;
-    private final Map<TopicPartition, PartitionReader> readers = new LinkedHashMap<>();
+    private final Map<FetchTarget, PartitionReader> readers = new LinkedHashMap<>();
     private @Nullable PendingFetch current;
     private @Nullable ScheduledFuture<?> sweep;
-    private int rotation;
+    private final FetchSession session;
+    private final ServingOrder order = new ServingOrder();
+    private long respondedNanos;
 
-    FetchConnection(FetchComponents components, EventExecutor executor) {
+    FetchConnection(FetchComponents components, FetchSession session, EventExecutor executor) {
         this.components = components;
+        this.session = session;
         this.executor = executor;
         this.clock = components.clock();
-        this.turns = new CatchUpTurns(clock);
+        this.turns = new CatchUpTurns(clock, () -> turnsMax(components));
+        this.respondedNanos = clock.nanos();
+    }
+
+    private static int turnsMax(FetchComponents components) {
+        long affordable = components.readers().isScarce() ? 0 : components.responses().capacity() / BUDGET_BYTES_PER_TURN;
+        return (int) Math.max(TURNS_MIN, Math.min(TURNS_MAX, affordable));
     }
 
     CompletableFuture<FetchResponse> fetch(KafkaRequest request) {
-        // Epochs 0 and -1 mark a full fetch. Any other epoch continues a session, and this port never creates one.
-        if (!request.message(FetchRequest.class).metadata().isFull()) {
-            return CompletableFuture.completedFuture(
-                    FetchResponse.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
+        FetchRequestData message = request.message(FetchRequest.class).data();
+        Map<FetchTarget, FetchTarget.Position> wanted;
+        try {
+            wanted = session.apply(message, request.version());
+        } catch (ApiException refused) {
+            return CompletableFuture.completedFuture(FetchResponse.of(
+                    new FetchResponseData().setErrorCode(Errors.forException(refused).code())));
         }
-        PendingFetch fetch = new PendingFetch(request, this, components, rotation++);
+        PendingFetch fetch = new PendingFetch(request, wanted, this, order, components, clock.nanos() - respondedNanos);
         current = fetch;
         fetch.start();
-        return fetch.response();
+        return fetch.results().thenApply(results -> FetchResponse.of(session.respond(message, results)));
     }
 
     @Override
     public void onFinished() {
         current = null;
+        respondedNanos = clock.nanos();
     }
 
     @Override
-    public @Nullable PartitionReader find(TopicPartition partition, long offset) {
-        PartitionReader reader = readers.get(partition);
+    public @Nullable PartitionReader find(FetchTarget target, long offset) {
+        PartitionReader reader = readers.get(target);
         return reader == null || reader.buffer().position() != offset || reader.needsReplacement() ? null : reader;
     }
 
     @Override
-    public PartitionReader open(TopicPartition partition, LogStream stream, long offset) {
-        PartitionReader old = readers.get(partition);
-        boolean afterOutage = old != null && old.poll() == Errors.KAFKA_STORAGE_ERROR;
-        discard(partition);
+    public PartitionReader open(FetchTarget target, TopicPartition partition, LogStream stream, long offset) {
+        PartitionReader old = readers.get(target);
+        boolean afterOutage = old != null && old.error() == Errors.KAFKA_STORAGE_ERROR;
+        discard(target);
         PartitionReader reader = new PartitionReader(
                 partition, stream, offset, afterOutage, components, executor, turns, this::onChange);
-        readers.put(partition, reader);
+        readers.put(target, reader);
         if (sweep == null) {
             sweep = executor.scheduleWithFixedDelay(
                     this::sweep, SWEEP_INTERVAL_MILLIS, SWEEP_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
@@ -84,8 +105,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     }
 
     @Override
-    public void discard(TopicPartition partition) {
-        PartitionReader old = readers.remove(partition);
+    public void discard(FetchTarget target) {
+        PartitionReader old = readers.remove(target);
         if (old != null) {
             old.close();
         }
@@ -96,6 +117,13 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         return turns.hasWaiters();
     }
 
+    @Override
+    public void passTurns() {
+        if (turns.hasWaiters()) {
+            readers.values().forEach(PartitionReader::offerTurn);
+        }
+    }
+
     private void onChange() {
         if (current != null) {
             current.checkSoon();
@@ -104,16 +132,20 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
 
     private void sweep() {
         long now = clock.nanos();
-        for (TopicPartition partition : List.copyOf(readers.keySet())) {
-            PartitionReader reader = readers.get(partition);
-            if (reader == null || (current != null && current.includes(partition))) {
+        MemoryBudget budget = components.responses();
+        for (FetchTarget target : List.copyOf(readers.keySet())) {
+            PartitionReader reader = readers.get(target);
+            if (reader == null || (current != null && current.includes(target))) {
                 continue;
             }
             long idleNanos = now - reader.usedNanos();
             if (idleNanos > CLOSE_AFTER_NANOS) {
-                discard(partition);
-            } else if (idleNanos > SUSPEND_AFTER_NANOS) {
+                discard(target);
+            } else if (idleNanos > SUSPEND_AFTER_NANOS && budget.used() > budget.capacity() / IDLE_MEMORY_DIVISOR) {
                 reader.suspend();
+            } else if (idleNanos > SUSPEND_AFTER_NANOS && (current != null || now - respondedNanos < SUSPEND_AFTER_NANOS)) {
+                // The consumer is fetching other partitions.
+                reader.offerTurn();
             }
         }
         if (readers.isEmpty()) {
@@ -134,6 +166,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         if (current != null) {
             current.cancel();
         }
+        session.close();
         turns.clear();
         readers.values().forEach(PartitionReader::close);
         readers.clear();

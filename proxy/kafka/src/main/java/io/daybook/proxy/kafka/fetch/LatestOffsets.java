@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class LatestOffsets {
     // A shared query has no single client. Each caller has checked its client's permissions.
-    private static final Caller PORT = Caller.unrestricted("kafka-offsets");
+    static final Caller PORT = Caller.unrestricted("kafka-offsets");
 
     private final ReadOperations reads;
     private final WriteOperations writes;
@@ -84,7 +84,7 @@ final class LatestOffsets {
 
     /** Asks the owning proxy, unless the metadata is conclusive. A segment without an owner is recovered first. */
     private CompletableFuture<Latest> confirm(StreamInfo info) {
-        if (info.sealed() || info.segments().stream().allMatch(segment -> segment.endOffset() >= 0)) {
+        if (hasEnded(info)) {
             return CompletableFuture.completedFuture(new Latest(info.tail(), true));
         }
         CompletableFuture<Latest> committed = CompletableFuture.completedFuture(new Latest(info.tail(), false));
@@ -96,6 +96,11 @@ final class LatestOffsets {
                 .thenApply(exact -> new Latest(exact.tail(), true))
                 .exceptionallyCompose(
                         failure -> isDirectOwner(failure) ? committed : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Returns whether no record can be appended without a change of the stream's metadata. */
+    static boolean hasEnded(StreamInfo info) {
+        return info.sealed() || info.segments().stream().allMatch(segment -> segment.endOffset() >= 0);
     }
 
     private static boolean isDirectOwner(Throwable failure) {

@@ -13,6 +13,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -33,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * any       -> CLOSED
  * </pre>
  *
- * <p>The head and the tail come from the stream's shared tail, so they are current wherever the consumer reads.
+ * <p>The head and the tail come from the stream's shared tail, so they are current wherever the consumer reads. For
+ * each fetch, a {@link WatermarkCheck} raises the tail to the last acknowledged record.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -49,6 +51,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     // How long a failure is repeated before the partition is read again. Consumers retry without a backoff.
     private static final long RETRY_BACKOFF_NANOS = 500_000_000;
+
+    // A consumer that fetches again within this time is not kept waiting for records that the bookies do not show yet.
+    private static final long PROMPT_FETCH_NANOS = 5_000_000;
 
     private enum State {
         LOCATING,
@@ -68,6 +73,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private final Clock clock;
     private final long openedNanos;
     private final boolean afterOutage;
+    private final HighWatermarks.Watermark watermark;
+    private final WatermarkCheck check;
+    private final ReadWait readWait;
 
     private State state = State.LOCATING;
     private Errors error = Errors.NONE;
@@ -79,6 +87,12 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private int wantedBytes;
     private long head = -1;
     private long tail = -1;
+    // The end of the records that existed when the current fetch arrived, or -1 until that is confirmed.
+    private long existingEnd = -1;
+    private boolean promptFetch;
+    // Whether the position is beyond the tail, and has been given time to appear.
+    private boolean awaitsPosition;
+    private boolean servedInTurn;
 
     /** A follower of the stream, and the state of its reads. */
     private static final class Source {
@@ -121,13 +135,16 @@ final class PartitionReader implements CatchUpTurns.Holder {
         this.usedNanos = openedNanos;
         this.responses = components.responses();
         this.buffer = new BatchBuffer(position, components.converted(), responses.newReservation());
+        this.watermark = components.watermarks().acquire(stream);
+        this.check = new WatermarkCheck(partition, watermark, clock, executor, onChange);
+        this.readWait = new ReadWait(openedNanos, afterOutage);
         locate(openedNanos);
     }
 
     // ---- locating the position
 
     private void locate(long sinceNanos) {
-        whenDone(components.reads().describe(stream), info -> {
+        whenDone(watermark.describe(), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
             if (buffer.position() < head) {
@@ -164,6 +181,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     private void locateLater(long sinceNanos) {
+        awaitsPosition = true;
         executor.schedule(
                 () -> {
                     if (state == State.LOCATING) {
@@ -207,23 +225,47 @@ final class PartitionReader implements CatchUpTurns.Holder {
             return;
         }
         refreshOffsets();
-        boolean catchingUp = !current.shared && buffer.end() < tail;
-        if (buffer.isEmpty() && (!catchingUp || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS)))) {
+        boolean catchingUp = isCatchingUp(current);
+        if ((buffer.isEmpty() && !catchingUp) || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS))) {
             turns.leave(this);
         }
-        if (current.reading || current.ended || buffer.availableBytes() >= wantedBytes) {
+        if (current.reading) {
             return;
         }
-        if (!buffer.isEmpty() && (turns.isOver(this) || responses.isScarce())) {
-            return;
+        if (servedInTurn && turns.isOver(this) && (buffer.isEmpty() || !responses.isScarce())) {
+            endTurn(current);
+            readAhead();
+        } else if (!current.ended && !isFull() && (!catchingUp || turns.take(this))) {
+            read(current);
         }
-        if (turns.isOver(this)) {
+    }
+
+    private boolean isCatchingUp(Source current) {
+        return !current.shared && buffer.end() < tail;
+    }
+
+    private boolean isFull() {
+        return buffer.availableBytes() >= wantedBytes || (!buffer.isEmpty() && responses.isScarce());
+    }
+
+    private void endTurn(Source current) {
+        if (!current.shared) {
             // A new follower has no private reader, whose memory the next partition needs.
             replaceSource();
+        }
+        turns.leave(this);
+    }
+
+    /** Passes this reader's turn on if it has nothing to read, or its read is stuck. The buffer is kept. */
+    void offerTurn() {
+        Source current = source;
+        if (current == null || !turns.isHolder(this) || !turns.hasWaiters()) {
+            return;
+        }
+        if (!isCatchingUp(current) || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS))) {
             turns.leave(this);
-            turns.take(this);
-        } else if (!catchingUp || turns.take(this)) {
-            read(current);
+        } else if (!current.reading && isFull()) {
+            endTurn(current);
         }
     }
 
@@ -254,6 +296,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
         buffer.add(records.batches(), sharers > 1);
         from.memory.release();
         from.reading = false;
+        if (!records.isEmpty()) {
+            readWait.onReadEnded();
+        }
         from.shared = sharers > 0;
         from.ended = records.endOfStream();
         tail = Math.max(tail, buffer.end());
@@ -262,6 +307,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     @Override
     public void onTurn() {
+        servedInTurn = false;
         run(this::readAhead);
     }
 
@@ -312,11 +358,64 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     // ---- serving fetches
 
-    /** Reports that a fetch wants up to {@code bytes} of this partition. */
-    void request(int bytes) {
-        usedNanos = clock.nanos();
+    /**
+     * Reports that a fetch wants up to {@code bytes} of this partition.
+     *
+     * @param pauseNanos the time between the connection's last response and this fetch
+     */
+    void request(int bytes, long pauseNanos) {
+        long now = clock.nanos();
+        promptFetch = state == State.FOLLOWING && now - usedNanos < PROMPT_FETCH_NANOS;
+        usedNanos = now;
         wantedBytes = Math.max(1, bytes);
+        existingEnd = -1;
+        check.onFetch(pauseNanos);
+        readWait.start(now, pauseNanos);
         readAhead();
+    }
+
+    /** Returns whether {@link #tail} includes all records that were acknowledged before the current fetch. */
+    boolean isConfirmed() {
+        return existingEnd >= 0;
+    }
+
+    /** Returns how much of {@code timeoutNanos} is left for the confirmation, or 0 if none is outstanding. */
+    long confirmationWaitNanos(long timeoutNanos) {
+        return isConfirmed() ? 0 : Math.max(0, timeoutNanos - check.waitedNanos());
+    }
+
+    private void confirm() {
+        OptionalLong acknowledged = check.poll();
+        if (acknowledged.isPresent()) {
+            Source current = source;
+            long readable = current == null ? tail : components.reads().progress(current.follower).tail();
+            tail = Math.max(tail, acknowledged.getAsLong());
+            existingEnd = promptFetch && readable > 0 ? readable : tail;
+        }
+    }
+
+    /** Returns how much longer the current fetch should wait for records that it could include, or 0. */
+    long readWaitNanos(long nowNanos) {
+        return isIncomplete() ? readWait.remainingNanos(nowNanos) : 0;
+    }
+
+    private boolean isIncomplete() {
+        return switch (state) {
+            case LOCATING -> isConfirmed() && !awaitsPosition;
+            case FOLLOWING -> buffer.end() < existingEnd && !isFull();
+            case FAILED, CLOSED -> false;
+        };
+    }
+
+    boolean waitsForTurn() {
+        return turns.isWaiting(this);
+    }
+
+    /** Reports that the current fetch has stopped waiting, and is about to take records. */
+    void onDue() {
+        if (isIncomplete()) {
+            readWait.onIncomplete(clock.nanos(), source != null && source.reading);
+        }
     }
 
     /** Reports that a response for this partition is being sent. */
@@ -325,13 +424,24 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets, and returns the error to send. An error follows the records that were read before it. */
-    Errors poll() {
+    /** Updates the offsets and the error for the current fetch. */
+    void refresh() {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.
         if (state == State.FOLLOWING && buffer.position() < head) {
             fail(new OffsetOutOfRangeException("the offset has been truncated"));
         }
+        if (tail >= 0 && !isConfirmed() && error() == Errors.NONE) {
+            confirm();
+        }
+        if (isIncomplete()) {
+            // Memory may no longer be scarce.
+            readAhead();
+        }
+    }
+
+    /** Returns the error to send. An error follows the records that were read before it. */
+    Errors error() {
         return buffer.isEmpty() ? error : Errors.NONE;
     }
 
@@ -339,6 +449,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         try {
             MemoryRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
+            servedInTurn |= records.sizeInBytes() > 0;
             readAhead();
             return records;
         } catch (StreamException undecodable) {
@@ -355,6 +466,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         boolean holdsMemory = !buffer.isEmpty() || (current != null && current.reading && !current.shared);
         buffer.clear();
         if (current != null && holdsMemory) {
+            readWait.onReadEnded();
             replaceSource();
         }
         turns.leave(this);
@@ -362,9 +474,14 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     void close() {
         state = State.CLOSED;
+        watermark.release();
         buffer.clear();
         closeSource();
         turns.leave(this);
+    }
+
+    TopicPartition partition() {
+        return partition;
     }
 
     StreamId stream() {

@@ -12,6 +12,7 @@ import io.daybook.stream.StreamInfo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -38,6 +39,14 @@ final class PartitionStreams {
             return CompletableFuture.failedFuture(refused);
         }
         return catalog.topic(name);
+    }
+
+    /** Finds a topic by id. The permission is that for its current name. */
+    CompletableFuture<Topic> topic(Caller caller, Action action, Uuid id) {
+        return catalog.topic(id).thenApply(topic -> {
+            caller.authorize(action, topic.name());
+            return topic;
+        });
     }
 
     /** Returns the stream of a partition, or throws if the topic has no such partition. */

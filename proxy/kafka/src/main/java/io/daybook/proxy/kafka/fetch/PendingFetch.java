@@ -8,22 +8,20 @@ import io.daybook.proxy.service.Action;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
-import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -35,18 +33,27 @@ import org.jspecify.annotations.Nullable;
  * One Fetch request, from its arrival until its response. The response is sent when {@code min_bytes} are buffered,
  * when a partition has an error that a retry would not clear, or after {@code max_wait_ms}.
  *
- * <p>Two things can delay the response beyond that, each by at most {@link #LOAD_TIMEOUT_NANOS}: a partition whose high
- * watermark is not known yet, and records that exist but have not been read, if the response would be empty.
+ * <p>Like a read of a local log, the response first waits for what already exists. Each wait is limited, so that one
+ * unavailable partition does not hold up the others:
+ *
+ * <ul>
+ *   <li>for the offsets of a new reader, and for the first records of an empty response, by {@link #LOAD_TIMEOUT_NANOS};
+ *   <li>for the confirmation of a high watermark, by the {@link WatermarkCheck};
+ *   <li>for further records within the request's limits, by the {@link ReadWait}.
+ * </ul>
  *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class PendingFetch {
     private static final long LOAD_TIMEOUT_NANOS = 5_000_000_000L;
     private static final long OVERDUE_CHECK_NANOS = 100_000_000;
-    private static final int RESPONSE_BYTES_MAX = 8 << 20;
+    // The limit of a response is a fraction of the memory budget, up to the default of a Kafka broker.
+    private static final int RESPONSE_BUDGET_DIVISOR = 8;
+    private static final int RESPONSE_LIMIT_BYTES_MIN = 8 << 20;
+    private static final int RESPONSE_LIMIT_BYTES_MAX = 55 << 20;
     // Upper bounds for the fields around the records.
     private static final int RESPONSE_OVERHEAD_BYTES = 64;
-    private static final int TOPIC_OVERHEAD_BYTES = 8;
+    private static final int TOPIC_OVERHEAD_BYTES = 24;
     private static final int PARTITION_OVERHEAD_BYTES = 48;
     private static final short STORAGE_ERROR_VERSION_MIN = 6;
 
@@ -54,16 +61,19 @@ final class PendingFetch {
     interface Readers {
         /** Returns the reader that can continue a partition at {@code offset}, or null. */
         @Nullable
-        PartitionReader find(TopicPartition partition, long offset);
+        PartitionReader find(FetchTarget target, long offset);
 
         /** Opens a reader in place of the partition's current one. */
-        PartitionReader open(TopicPartition partition, LogStream stream, long offset);
+        PartitionReader open(FetchTarget target, TopicPartition partition, LogStream stream, long offset);
 
         /** Closes the reader of a partition, if it has one. */
-        void discard(TopicPartition partition);
+        void discard(FetchTarget target);
 
-        /** Returns whether some partitions cannot be read until the records of others have been sent. */
+        /** Returns whether some partitions wait for a turn to be read. */
         boolean areTakingTurns();
+
+        /** Gives the turns of the partitions that have been read to those that wait. */
+        void passTurns();
 
         /** Reports that the fetch is about to respond. */
         void onFinished();
@@ -71,99 +81,120 @@ final class PendingFetch {
 
     /** A requested partition. It has neither a reader nor an error while its topic is being looked up. */
     private static final class Slot {
-        private final TopicPartition partition;
+        private final FetchTarget target;
+        private final long rank;
         private final long offset;
         private final int bytesMax;
         private @Nullable PartitionReader reader;
         private Errors refusal = Errors.NONE;
         private MemoryRecords records = MemoryRecords.EMPTY;
 
-        Slot(TopicPartition partition, FetchPartition wanted) {
-            this.partition = partition;
-            this.offset = wanted.fetchOffset();
-            this.bytesMax = Math.max(0, Math.min(wanted.partitionMaxBytes(), RESPONSE_BYTES_MAX));
+        Slot(FetchTarget target, FetchTarget.Position wanted, long rank) {
+            this.target = target;
+            this.rank = rank;
+            this.offset = wanted.offset();
+            this.bytesMax = Math.max(0, wanted.bytesMax());
         }
 
         Errors error() {
-            return reader == null ? refusal : reader.poll();
+            return reader == null ? refusal : reader.error();
         }
 
+        /** Returns the size of the records that could be sent now. */
         long availableBytes() {
-            return reader == null ? 0 : Math.min(reader.buffer().availableBytes(), Math.max(1, bytesMax));
+            return reader == null || reader.confirmationWaitNanos(WatermarkCheck.TIMEOUT_NANOS) > 0
+                    ? 0
+                    : Math.min(reader.buffer().availableBytes(), Math.max(1, bytesMax));
         }
     }
 
     private final KafkaRequest request;
     private final FetchRequestData message;
     private final Readers readers;
+    private final ServingOrder order;
     private final FetchComponents components;
     private final EventExecutor executor;
-    private final int rotation;
     private final Clock clock;
+    private final long pauseNanos;
     private final long startedNanos;
     private final long deadlineNanos;
-    private final Map<TopicPartition, Slot> slots = new LinkedHashMap<>();
-    private final Map<String, List<Slot>> topics = new LinkedHashMap<>();
-    private final CompletableFuture<FetchResponse> response = new CompletableFuture<>();
+    private final int recordBytesMax;
+    private final Map<FetchTarget, Slot> slots = new LinkedHashMap<>();
+    private final List<Slot> ranked;
+    private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
     private @Nullable ScheduledFuture<?> timer;
+    private long timerNanos;
 
     private boolean checkScheduled;
     private boolean finished;
 
-    /** @param rotation determines which partition is served first */
-    PendingFetch(KafkaRequest request, Readers readers, FetchComponents components, int rotation) {
+    /** @param pauseNanos the time since the connection's last response to a fetch */
+    PendingFetch(
+            KafkaRequest request,
+            Map<FetchTarget, FetchTarget.Position> wanted,
+            Readers readers,
+            ServingOrder order,
+            FetchComponents components,
+            long pauseNanos) {
         this.request = request;
         this.message = request.message(FetchRequest.class).data();
         this.readers = readers;
+        this.order = order;
         this.components = components;
         this.executor = request.connection().executor();
-        this.rotation = rotation;
         this.clock = components.clock();
+        this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
-        for (FetchTopic topic : message.topics()) {
-            for (FetchPartition wanted : topic.partitions()) {
-                TopicPartition partition = new TopicPartition(topic.topic(), wanted.partition());
-                slots.put(partition, new Slot(partition, wanted));
-            }
-        }
-        for (Slot slot : slots.values()) {
-            topics.computeIfAbsent(slot.partition.topic(), name -> new ArrayList<>())
-                    .add(slot);
-        }
+        this.recordBytesMax = (int) Math.max(1, Math.min(message.maxBytes(), affordableBytes(wanted.keySet(), components)));
+        wanted.forEach((target, position) -> slots.put(target, new Slot(target, position, order.rank(target))));
+        this.ranked = new ArrayList<>(slots.values());
+        ranked.sort(Comparator.comparingLong(slot -> slot.rank));
     }
 
-    CompletableFuture<FetchResponse> response() {
-        return response;
+    private static long affordableBytes(Set<FetchTarget> targets, FetchComponents components) {
+        long overhead = RESPONSE_OVERHEAD_BYTES;
+        for (FetchTarget target : targets) {
+            overhead += PARTITION_OVERHEAD_BYTES + TOPIC_OVERHEAD_BYTES + target.topic().name().length();
+        }
+        long share = components.responses().capacity() / RESPONSE_BUDGET_DIVISOR;
+        return Math.max(RESPONSE_LIMIT_BYTES_MIN, Math.min(RESPONSE_LIMIT_BYTES_MAX, share)) - overhead;
     }
 
-    boolean includes(TopicPartition partition) {
-        return slots.containsKey(partition);
+    /** Returns the result of each partition, in the order of the request. Completes on the connection's thread. */
+    CompletableFuture<Map<FetchTarget, PartitionData>> results() {
+        return results;
+    }
+
+    boolean includes(FetchTarget target) {
+        return slots.containsKey(target);
     }
 
     void start() {
         step(() -> {
-            topics.forEach(this::lookUp);
+            Map<FetchTarget.TopicKey, CompletableFuture<Topic>> lookups = new HashMap<>();
+            for (Slot slot : ranked) {
+                findReader(slot, lookups.computeIfAbsent(slot.target.topic(), this::lookUp));
+            }
             check();
         });
     }
 
-    /**
-     * Finds the readers for the partitions of a topic. Open readers do not wait for a lookup that is not cached, so that
-     * a slow metadata store does not delay them.
-     */
-    private void lookUp(String name, List<Slot> partitions) {
-        CompletableFuture<Topic> lookup = components.streams().topic(request.caller(), Action.READ, name);
-        for (Slot slot : partitions) {
-            slot.reader = readers.find(slot.partition, slot.offset);
-        }
+    private CompletableFuture<Topic> lookUp(FetchTarget.TopicKey topic) {
+        return FetchTarget.usesIds(request.version())
+                ? components.streams().topic(request.caller(), Action.READ, topic.id())
+                : components.streams().topic(request.caller(), Action.READ, topic.name());
+    }
+
+    /** An open reader does not wait for a lookup that is not cached, so that a slow metadata store does not delay it. */
+    private void findReader(Slot slot, CompletableFuture<Topic> lookup) {
+        use(slot, readers.find(slot.target, slot.offset));
         if (lookup.isDone()) {
-            partitions.forEach(slot -> assign(slot, lookup));
+            assign(slot, lookup);
             return;
         }
-        partitions.forEach(this::requestRecords);
         lookup.whenComplete((topic, failure) -> executor.execute(() -> step(() -> {
-            partitions.forEach(slot -> assign(slot, lookup));
+            assign(slot, lookup);
             checkSoon();
         })));
     }
@@ -171,28 +202,41 @@ final class PendingFetch {
     private void assign(Slot slot, CompletableFuture<Topic> completedLookup) {
         PartitionReader current = slot.reader;
         try {
-            LogStream stream = components.streams().stream(completedLookup.join(), slot.partition.partition());
-            if (current == null || !current.stream().equals(stream.id())) {
-                slot.reader = readers.open(slot.partition, stream, slot.offset);
+            Topic topic = completedLookup.join();
+            TopicPartition partition = new TopicPartition(topic.name(), slot.target.index());
+            LogStream stream = components.streams().stream(topic, partition.partition());
+            if (current == null || !current.stream().equals(stream.id()) || !current.partition().equals(partition)) {
+                use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
-        } catch (CompletionException | ApiException failure) {
-            Errors error = components.streams().report(slot.partition, failure);
+        } catch (UnknownTopicOrPartitionException noSuchPartition) {
+            refuse(slot, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        } catch (CompletionException failure) {
+            FetchTarget.TopicKey topic = slot.target.topic();
+            String label = FetchTarget.usesIds(request.version()) ? topic.id().toString() : topic.name();
+            Errors error = components.streams().report(new TopicPartition(label, slot.target.index()), failure);
             if (current == null || error != Errors.KAFKA_STORAGE_ERROR) {
-                refuse(slot, error);
+                refuse(slot, ofTopic(error));
             }
         }
-        requestRecords(slot);
+    }
+
+    /** Returns the code for an error of a whole topic, which depends on how the request identifies it. */
+    private Errors ofTopic(Errors error) {
+        return error == Errors.UNKNOWN_TOPIC_OR_PARTITION && FetchTarget.usesIds(request.version())
+                ? Errors.UNKNOWN_TOPIC_ID
+                : error;
     }
 
     private void refuse(Slot slot, Errors error) {
-        readers.discard(slot.partition);
+        readers.discard(slot.target);
         slot.reader = null;
         slot.refusal = error;
     }
 
-    private void requestRecords(Slot slot) {
-        if (slot.reader != null) {
-            slot.reader.request(Math.min(slot.bytesMax, message.maxBytes()));
+    private void use(Slot slot, @Nullable PartitionReader reader) {
+        slot.reader = reader;
+        if (reader != null) {
+            reader.request(Math.min(slot.bytesMax, recordBytesMax), pauseNanos);
         }
     }
 
@@ -208,80 +252,114 @@ final class PendingFetch {
     }
 
     private void check() {
+        long bytes = 0;
+        for (Slot slot : ranked) {
+            if (slot.reader != null) {
+                slot.reader.refresh();
+            }
+            bytes += slot.availableBytes();
+        }
+        boolean hasSpace = bytes == 0 || (bytes < recordBytesMax && !components.responses().isScarce());
+        if (hasSpace) {
+            readers.passTurns();
+        }
         long now = clock.nanos();
-        if (isDue(now)) {
+        long waitNanos = waitForExisting(now, bytes == 0, hasSpace);
+        if (waitNanos == 0) {
+            waitNanos = waitForNew(now, bytes, hasSpace);
+        }
+        if (waitNanos == 0) {
             finish();
-        } else if (timer == null) {
-            long delay = deadlineNanos - now > 0 ? deadlineNanos - now : OVERDUE_CHECK_NANOS;
-            timer = executor.schedule(
-                    () -> step(() -> {
-                        timer = null;
-                        check();
-                    }),
-                    delay,
-                    TimeUnit.NANOSECONDS);
+        } else {
+            checkAfter(now, waitNanos);
         }
     }
 
-    private boolean isDue(long now) {
-        long bytes = 0;
-        boolean hasError = false;
-        boolean hasUnread = false;
-        for (Slot slot : slots.values()) {
-            Errors error = slot.error();
-            PartitionReader reader = slot.reader;
-            if (error != Errors.NONE) {
-                // Consumers repeat a fetch immediately, so reporting an outage early would cause a busy loop.
-                hasError |= error != Errors.KAFKA_STORAGE_ERROR;
-            } else if (reader == null || reader.tail() < 0) {
-                if (reader == null ? now - startedNanos < LOAD_TIMEOUT_NANOS : reader.isAwaited(LOAD_TIMEOUT_NANOS)) {
-                    return false;
-                }
-            } else {
-                bytes += slot.availableBytes();
-                hasUnread |= slot.offset < reader.tail();
+    private void checkAfter(long now, long delayNanos) {
+        if (timer != null) {
+            if (timerNanos - now <= delayNanos) {
+                return;
             }
+            timer.cancel(false);
         }
-        if (hasError || slots.isEmpty()) {
-            return true;
+        timerNanos = now + delayNanos;
+        timer = executor.schedule(
+                () -> step(() -> {
+                    timer = null;
+                    check();
+                }),
+                delayNanos,
+                TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns the nanoseconds until the next check if offsets or records that exist are awaited, and otherwise 0. */
+    private long waitForExisting(long now, boolean empty, boolean hasSpace) {
+        long bytesBefore = 0;
+        for (Slot slot : ranked) {
+            PartitionReader reader = slot.reader;
+            if (slot.error() != Errors.NONE) {
+                continue;
+            }
+            if (reader == null || reader.tail() < 0) {
+                if (reader == null ? now - startedNanos < LOAD_TIMEOUT_NANOS : reader.isAwaited(LOAD_TIMEOUT_NANOS)) {
+                    return OVERDUE_CHECK_NANOS;
+                }
+                continue;
+            }
+            long nanos = reader.confirmationWaitNanos(empty ? WatermarkCheck.TIMEOUT_NANOS : WatermarkCheck.HOLD_NANOS);
+            if (bytesBefore < recordBytesMax && (hasSpace || !reader.waitsForTurn())) {
+                nanos = Math.max(nanos, reader.readWaitNanos(now));
+            }
+            if (nanos > 0) {
+                return Math.min(nanos, OVERDUE_CHECK_NANOS);
+            }
+            bytesBefore += slot.availableBytes();
+        }
+        return 0;
+    }
+
+    /** Returns the nanoseconds until the next check if the response is too small to be sent yet, and otherwise 0. */
+    private long waitForNew(long now, long bytes, boolean hasSpace) {
+        boolean hasUnread = false;
+        for (Slot slot : ranked) {
+            Errors error = slot.error();
+            // Consumers repeat a fetch immediately, so reporting an outage early would cause a busy loop.
+            if (error != Errors.NONE && error != Errors.KAFKA_STORAGE_ERROR) {
+                return 0;
+            }
+            hasUnread |= error == Errors.NONE && slot.reader != null && slot.offset < slot.reader.tail();
         }
         if (bytes == 0 && hasUnread && now - startedNanos < LOAD_TIMEOUT_NANOS) {
-            return false;
+            return OVERDUE_CHECK_NANOS;
         }
-        return now - deadlineNanos >= 0
-                || bytes >= Math.min(message.minBytes(), recordBytesMax())
-                || (bytes > 0 && readers.areTakingTurns());
-    }
-
-    private int recordBytesMax() {
-        long overhead = RESPONSE_OVERHEAD_BYTES + (long) PARTITION_OVERHEAD_BYTES * slots.size();
-        for (String topic : topics.keySet()) {
-            overhead += TOPIC_OVERHEAD_BYTES + topic.length();
-        }
-        return (int) Math.max(1, Math.min(message.maxBytes(), RESPONSE_BYTES_MAX - overhead));
+        boolean enough = ranked.isEmpty()
+                || bytes >= Math.min(message.minBytes(), recordBytesMax)
+                || (!hasSpace && readers.areTakingTurns());
+        return enough ? 0 : Math.max(0, deadlineNanos - now);
     }
 
     // ---- the response
 
     private void finish() {
-        topics.forEach(this::recheckPermission);
+        // A permission may have been revoked while this fetch was waiting.
+        Map<String, Boolean> permitted = new HashMap<>();
+        for (Slot slot : ranked) {
+            PartitionReader reader = slot.reader;
+            if (reader == null) {
+                continue;
+            }
+            reader.onDue();
+            if (!permitted.computeIfAbsent(reader.partition().topic(), name -> request.caller().permits(Action.READ, name))) {
+                refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED);
+            }
+        }
         try (Reservation memory = components.responses().newReservation()) {
             takeRecords(reserve(memory));
-            FetchResponseData data = new FetchResponseData();
-            topics.forEach((name, partitions) -> data.responses()
-                    .add(new FetchableTopicResponse()
-                            .setTopic(name)
-                            .setPartitions(partitions.stream().map(this::result).toList())));
+            Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
+            slots.forEach((target, slot) -> all.put(target, result(slot)));
             stop();
             readers.onFinished();
-            response.complete(FetchResponse.of(data));
-        }
-    }
-
-    /** Refuses a topic whose permission was revoked while this fetch was waiting. */
-    private void recheckPermission(String topic, List<Slot> partitions) {
-        if (!request.caller().permits(Action.READ, topic)) {
-            partitions.forEach(slot -> refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED));
+            results.complete(all);
         }
     }
 
@@ -293,19 +371,24 @@ final class PendingFetch {
             available += slot.availableBytes();
             reserved += slot.reader == null ? 0 : slot.reader.buffer().reservedBytes();
         }
-        int limit = recordBytesMax();
-        return memory.tryResize(Math.min(available, limit)) ? limit : (int) Math.min(reserved, limit);
+        return memory.tryResize(Math.min(available, recordBytesMax))
+                ? recordBytesMax
+                : (int) Math.min(reserved, recordBytesMax);
     }
 
     private void takeRecords(int bytesMax) {
-        List<Slot> order = new ArrayList<>(slots.values());
-        order.removeIf(slot -> slot.availableBytes() == 0);
-        Collections.rotate(order, -rotation);
         int used = 0;
-        for (Slot slot : order) {
+        for (Slot slot : ranked) {
+            if (slot.availableBytes() == 0) {
+                continue;
+            }
             int free = Math.max(0, bytesMax - used);
             slot.records = Objects.requireNonNull(slot.reader)
                     .take(Math.min(slot.bytesMax, free), used == 0, slot.bytesMax <= free);
+            // A partition that gets only the remainder of a response keeps its rank.
+            if (slot.records.sizeInBytes() > 0 && (used == 0 || slot.bytesMax <= free || slot.availableBytes() == 0)) {
+                order.onServed(slot.target, ranked.size());
+            }
             used += slot.records.sizeInBytes();
         }
     }
@@ -313,13 +396,15 @@ final class PendingFetch {
     private PartitionData result(Slot slot) {
         PartitionReader reader = slot.reader;
         PartitionData result = new PartitionData()
-                .setPartitionIndex(slot.partition.partition())
+                .setPartitionIndex(slot.target.index())
                 .setRecords(slot.records);
         Errors error = slot.records.sizeInBytes() > 0 ? Errors.NONE : slot.error();
         if (reader != null) {
             reader.onResponse();
+            error = ofTopic(error);
         }
-        if (error == Errors.NONE && reader != null && reader.tail() >= 0) {
+        // Without records, an unconfirmed high watermark would tell the consumer that it has reached the end.
+        if (error == Errors.NONE && reader != null && (reader.isConfirmed() || slot.records.sizeInBytes() > 0)) {
             return result.setHighWatermark(reader.tail())
                     .setLastStableOffset(reader.tail())
                     .setLogStartOffset(reader.head());
@@ -344,13 +429,13 @@ final class PendingFetch {
             step.run();
         } catch (RuntimeException failure) {
             stop();
-            response.completeExceptionally(failure);
+            results.completeExceptionally(failure);
         }
     }
 
     void cancel() {
         stop();
-        response.cancel(false);
+        results.cancel(false);
     }
 
     private void stop() {

@@ -5,10 +5,16 @@ import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.StreamService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntSupplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The entry point of this package. */
 public final class ReadApis {
+    /** Fetch sessions may use this fraction of the size of the shared tails. */
+    private static final int SESSION_MEMORY_DIVISOR = 8;
+
     private ReadApis() {}
 
     /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}. */
@@ -18,20 +24,29 @@ public final class ReadApis {
         LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
+        HighWatermarks watermarks = new HighWatermarks(components, service, latest);
+        // The subscription ends with the namespace.
+        components.namespace().cache().subscribe(watermarks);
+        Semaphore sessionBytes = new Semaphore(
+                (int) Math.min(Integer.MAX_VALUE, service.memory().sharedTails().bytes() / SESSION_MEMORY_DIVISOR));
+        AtomicInteger lastSession = new AtomicInteger();
+        IntSupplier sessionIds = () -> lastSession.updateAndGet(id -> id % Integer.MAX_VALUE + 1);
         FetchComponents shared = new FetchComponents(
                 streams,
                 latest,
+                watermarks,
                 service.reads(),
                 service.memory().responses(),
+                service.memory().readers(),
                 converted,
                 components.loop().clock());
-        apis.add(ApiKeys.FETCH, 4, 12, request -> {
+        apis.add(ApiKeys.FETCH, 4, 18, request -> {
             ConnectionState connection = request.connection();
             return connection
-                    .attachment(FetchConnection.class, () -> new FetchConnection(shared, connection.executor()))
+                    .attachment(FetchConnection.class, () -> new FetchConnection(shared, new FetchSession(sessionBytes, sessionIds), connection.executor()))
                     .fetch(request);
         });
-        apis.add(ApiKeys.LIST_OFFSETS, 1, 6, new ListOffsetsHandler(streams, latest, components));
+        apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, components));
         apis.add(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecordsHandler(streams, latest, service.streams()));
     }
 }

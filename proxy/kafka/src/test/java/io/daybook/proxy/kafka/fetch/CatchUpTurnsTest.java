@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class CatchUpTurnsTest {
-    private final CatchUpTurns turns = new CatchUpTurns(SystemClock.INSTANCE);
+    private final CatchUpTurns turns = new CatchUpTurns(SystemClock.INSTANCE, () -> 16);
     private final List<Integer> granted = new ArrayList<>();
     private final List<CatchUpTurns.Holder> partitions = IntStream.range(0, 19)
             .<CatchUpTurns.Holder>mapToObj(index -> () -> granted.add(index))

@@ -15,6 +15,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
@@ -417,6 +418,147 @@ class ReadApisTest {
     }
 
     @Test
+    void findsTheLargestTimestampAmongTheRemainingRecords() throws IOException {
+        direct.create(topic, direct.defaults().join().withEventTimes(true)).join();
+        assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(-1L, -1L);
+        producer.produce(topic, IntStream.of(10, 50, 50, 20, 30).mapToObj(time -> new SimpleRecord(time, new byte[1])).toList());
+        producer.produce(topic, List.of(new SimpleRecord(30, new byte[1])));
+        assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(1L, 50L);
+
+        client.deleteRecords(topic, 3);
+        eventually(() -> assertThat(special(ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP)).containsExactly(3L, -1L));
+        assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(4L, 30L);
+        assertThat(special(ListOffsetsRequest.LATEST_TIERED_TIMESTAMP)).containsExactly(-1L, -1L);
+        assertThat(special(ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP)).containsExactly(-1L, -1L);
+        client.deleteRecords(topic, -1);
+        eventually(() -> assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(-1L, -1L));
+    }
+
+    /** Returns the offset and the timestamp that the latest version of ListOffsets finds. */
+    private List<Long> special(long timestamp) throws IOException {
+        ListOffsetsPartitionResponse found = client.listOffsets(topic, List.of(0), timestamp, 11).get(0);
+        assertThat(found.errorCode()).isZero();
+        return List.of(found.offset(), found.timestamp());
+    }
+
+    @Test
+    void fetchesByIdUntilTheTopicIsDeleted() throws IOException {
+        createWith(topic, 3);
+        FetchRequestData request = fetchOf(topic, 1);
+        request.topics().get(0).setTopicId(Topic.idOf(direct.describe(topic).join().id()));
+        for (int version = 13; version <= 18; version++) {
+            client.send(request, version);
+            assertThat(offsets(client.receiveFetch().get(0))).containsExactly(1L, 2L);
+        }
+        partition(request, 0).setPartition(1);
+        client.send(request, 18);
+        assertThat(error(client.receiveFetch().get(0))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+        partition(request, 0).setPartition(0).setFetchOffset(3);
+        client.send(request.setMaxWaitMs(LONG_WAIT_MILLIS), 18);
+        direct.delete(topic).join();
+        assertThat(error(client.receiveFetch().get(0))).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+        createWith(topic, 5);
+        client.send(request, 18);
+        assertThat(error(client.receiveFetch().get(0))).isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+    }
+
+    @Test
+    void sendsOnlyChangedPartitionsWithinASession() throws IOException {
+        String idle = KafkaProxies.uniqueName();
+        direct.create(idle).join();
+        direct.create(topic).join();
+        client.send(fetchOf(List.of(idle, topic)).setSessionEpoch(0), 12);
+        FetchResponse full = (FetchResponse) client.receive();
+        assertThat(full.data().responses()).hasSize(2);
+
+        FetchRequestData unchanged = fetchOf(List.of()).setSessionId(full.sessionId());
+        assertThat(client.fetch(unchanged.setSessionEpoch(1))).isEmpty();
+        producer.produce(topic, 2);
+        assertThat(client.fetch(unchanged.setSessionEpoch(2))).map(WireClient::offsets).containsExactly(List.of(0L, 1L));
+        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(full.sessionId()).setSessionEpoch(3))).isEmpty();
+        producer.send(unchanged.setSessionEpoch(4), 12);
+        assertThat(((FetchResponse) producer.receive()).error()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
+    }
+
+    @Test
+    void returnsAllExistingRecordsFromTheSharedTailAndTheBookies() throws IOException {
+        String backlog = KafkaProxies.uniqueName();
+        createWith(backlog, 500);
+        direct.create(topic).join();
+        for (int offset = 0; offset < 10; offset++) {
+            producer.produce(topic, 1);
+            assertThat(offsets(producer.fetch(topic, offset))).hasSize(1);
+        }
+        FetchRequestData request = fetchOf(List.of(topic, backlog));
+        partition(request, 0).setFetchOffset(2);
+        assertThat(advance(request, client.fetch(request))).isEqualTo(508);
+    }
+
+    @Test
+    @Tag("kafka")
+    void fillsResponsesFromMorePartitionsThanHaveTurns() throws IOException {
+        List<String> topics = IntStream.range(0, 70).mapToObj(i -> topic + i).toList();
+        for (String name : topics) {
+            createWith(name, 2_000);
+        }
+        // On a slow machine, the first attempts can time out.
+        eventually(() -> {
+            try (WireClient consumer = new WireClient(PROXIES.first())) {
+                FetchRequestData request = fetchOf(topics);
+                assertThat(advance(request, consumer.fetch(request))).isEqualTo(70 * 2_000);
+            }
+        });
+
+        FetchRequestData small = fetchOf(topics).setMaxBytes(1);
+        await().pollInSameThread().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> {
+            advance(small, client.fetch(small));
+            return IntStream.range(0, 70).allMatch(i -> partition(small, i).fetchOffset() > 0);
+        });
+        assertThat(IntStream.range(0, 70)).allMatch(i -> partition(small, i).fetchOffset() < 1_000);
+    }
+
+    @Test
+    void reportsNoHighWatermarkBelowAnAcknowledgedRecord() throws IOException {
+        direct.create(topic).join();
+        assertWatermarksFollow(producer, client, 0);
+    }
+
+    private void assertWatermarksFollow(WireClient writer, WireClient reader, long from) throws IOException {
+        assertThat(reader.fetch(topic, from).highWatermark()).isEqualTo(from);
+        for (long offset = from; offset < from + 30; offset++) {
+            writer.produce(topic, 1);
+            PartitionData result = reader.fetch(topic, offset);
+            assertThat(result.highWatermark()).isEqualTo(offset + 1);
+            assertThat(offsets(result)).containsExactly(offset);
+        }
+    }
+
+    @Test
+    @Tag("kafka")
+    void confirmsHighWatermarksWithTheOwnerEvenWithoutZooKeeper() throws IOException {
+        MetadataUri uri = SharedCluster.uri();
+        try (SilentRelay relay = SilentRelay.to(uri.servers().get(0));
+                KafkaProxies proxies = new KafkaProxies();
+                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+            MetadataUri relayed = new MetadataUri(List.of(relay.address()), uri.tree(), uri.root());
+            try (WireClient owner = new WireClient(proxies.start(KafkaProxies.CONFIG, relayed))) {
+                namespace.create(topic).join();
+                owner.produce(topic, 1);
+                try (WireClient other = new WireClient(proxies.start(KafkaProxies.CONFIG, relayed))) {
+                    eventually(() -> assertThat(error(other.fetch(topic, 1))).isEqualTo(Errors.NONE));
+                    assertWatermarksFollow(owner, other, 1);
+                    relay.dropResponses(true);
+                    assertWatermarksFollow(owner, other, 31);
+                } finally {
+                    relay.dropResponses(false);
+                    relay.disconnect();
+                }
+            }
+        }
+    }
+
+    @Test
     void usesAppendTimesForAStreamWithoutEventTimes() throws IOException {
         createWith(topic, 2);
         var batch = FetchResponse.recordsOrFail(client.fetch(topic, 0))
@@ -425,6 +567,7 @@ class ReadApisTest {
                 .next();
         assertThat(batch.timestampType()).isEqualTo(TimestampType.LOG_APPEND_TIME);
         assertThat(client.listOffset(topic, 0).timestamp()).isEqualTo(batch.maxTimestamp());
+        assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(0L, batch.maxTimestamp());
     }
 
     @Test

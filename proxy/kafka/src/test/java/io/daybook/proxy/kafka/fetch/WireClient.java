@@ -121,10 +121,15 @@ final class WireClient implements AutoCloseable {
 
     List<ListOffsetsPartitionResponse> listOffsets(String topic, List<Integer> partitions, long timestamp)
             throws IOException {
+        return listOffsets(topic, partitions, timestamp, 6);
+    }
+
+    List<ListOffsetsPartitionResponse> listOffsets(String topic, List<Integer> partitions, long timestamp, int version)
+            throws IOException {
         ListOffsetsTopic wanted = new ListOffsetsTopic().setName(topic);
         partitions.forEach(index -> wanted.partitions()
                 .add(new ListOffsetsPartition().setPartitionIndex(index).setTimestamp(timestamp)));
-        send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(wanted)), 6);
+        send(new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(wanted)), version);
         return ((ListOffsetsResponse) receive()).topics().get(0).partitions();
     }
 

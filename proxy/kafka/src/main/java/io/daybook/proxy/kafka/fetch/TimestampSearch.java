@@ -1,0 +1,142 @@
+package io.daybook.proxy.kafka.fetch;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.record.BatchHeader;
+import io.daybook.stream.record.RecordCursor;
+import io.daybook.stream.record.RecordFormat;
+import io.netty.buffer.Unpooled;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.requests.ListOffsetsResponse;
+
+/** Finds a record of a partition by its timestamp. Thread-safe. */
+final class TimestampSearch {
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    private static final int SCAN_BYTES = 256 << 10;
+    // A truncation during a search must give a retriable error.
+    private static final ReaderOptions STORED = ReaderOptions.skipping(Gap.Reason.TRUNCATED).withStored(true);
+
+    private final LogStream stream;
+    private final long end;
+    private final ProxyComponents components;
+
+    /** An offset, and the timestamp of its record. */
+    record Found(long offset, long timestamp) {
+        static final Found NOTHING = withoutTime(ListOffsetsResponse.UNKNOWN_OFFSET);
+
+        static Found withoutTime(long offset) {
+            return new Found(offset, ListOffsetsResponse.UNKNOWN_TIMESTAMP);
+        }
+    }
+
+    /** Creates a search among the records before offset {@code end}. */
+    TimestampSearch(LogStream stream, long end, ProxyComponents components) {
+        this.stream = stream;
+        this.end = end;
+        this.components = components;
+    }
+
+    /** Finds the first record at or after a time. */
+    CompletableFuture<Found> firstFrom(long timestamp) {
+        return withReader(StartPosition.eventTime(timestamp), ReaderOptions.DEFAULT, reader -> readFirst(reader, timestamp));
+    }
+
+    /**
+     * Finds the first record with the largest timestamp. The last batch has that timestamp in its header. If it belongs
+     * to a deleted record, the remaining ones are read, which fails at {@code deadline}.
+     */
+    CompletableFuture<Found> largest(Deadline deadline) {
+        return stream.describe().thenCompose(info -> {
+            if (info.head() >= end) {
+                return CompletableFuture.completedFuture(Found.NOTHING);
+            }
+            return withReader(StartPosition.offset(end - 1), STORED, TimestampSearch::readLargestTime)
+                    .thenCompose(this::firstFrom)
+                    .thenCompose(found -> found.equals(Found.NOTHING)
+                            ? withReader(StartPosition.head(), STORED, reader -> scan(reader, found, deadline))
+                            : CompletableFuture.completedFuture(found));
+        });
+    }
+
+    private static CompletableFuture<Long> readLargestTime(StreamReader reader) {
+        return reader.next(1, 1, READ_TIMEOUT).thenApply(records -> {
+            checkComplete(reader, records);
+            BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(records.batches().get(0).bytes()));
+            return header.eventTimes() ? header.maxEventTime() : header.timestamp();
+        });
+    }
+
+    private CompletableFuture<Found> scan(StreamReader reader, Found before, Deadline deadline) {
+        long from = reader.offset();
+        if (from >= end) {
+            return CompletableFuture.completedFuture(before);
+        }
+        if (deadline.expired(components.loop().clock())) {
+            throw new KafkaStorageException("the search for the largest timestamp took too long");
+        }
+        return reader.next(Integer.MAX_VALUE, SCAN_BYTES, READ_TIMEOUT).thenCompose(records -> {
+            checkComplete(reader, records);
+            Found best = before;
+            for (StoredBatch batch : records.batches()) {
+                RecordCursor cursor = RecordCursor.of(batch);
+                while (cursor.next()) {
+                    if (cursor.offset() >= from && cursor.eventTimeOrTimestamp() > best.timestamp()) {
+                        best = new Found(cursor.offset(), cursor.eventTimeOrTimestamp());
+                    }
+                }
+            }
+            return scan(reader, best, deadline);
+        });
+    }
+
+    private static void checkComplete(StreamReader reader, Records records) {
+        if (records.isEmpty() || !records.gaps().isEmpty()) {
+            throw new KafkaStorageException("offset %d was not read in time".formatted(reader.offset()));
+        }
+    }
+
+    private <T> CompletableFuture<T> withReader(
+            StartPosition start, ReaderOptions options, Function<StreamReader, CompletableFuture<T>> read) {
+        Reservation memory = components.tails().memory().readers().newReservation();
+        Loop loop = components.loop(stream.id());
+        return memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop)
+                .thenCompose(granted ->
+                        granted ? stream.openReader(start, options) : CompletableFuture.failedFuture(memory.rejection()))
+                .thenCompose(reader -> Async.on(loop, () -> read.apply(reader)).whenComplete((found, failure) -> reader.close()))
+                .whenComplete((found, failure) -> memory.close());
+    }
+
+    /**
+     * Returns the first record before offset {@code end} whose time is at least {@code timestamp}. If the search found
+     * none, the reader starts at the tail, where records with earlier times may have been appended since. They are
+     * skipped.
+     */
+    private CompletableFuture<Found> readFirst(StreamReader reader, long timestamp) {
+        if (reader.offset() >= end) {
+            return CompletableFuture.completedFuture(Found.NOTHING);
+        }
+        return reader.next(1, 1, READ_TIMEOUT).thenCompose(records -> {
+            checkComplete(reader, records);
+            ReadRecord first = records.records().get(0);
+            return first.eventTimeOrTimestamp() >= timestamp
+                    ? CompletableFuture.completedFuture(new Found(first.offset(), first.eventTimeOrTimestamp()))
+                    : readFirst(reader, timestamp);
+        });
+    }
+}
