@@ -8,6 +8,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +91,21 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     /** Returns the records if the caller passed them in encoded form, and otherwise null. */
     @Nullable
     EncodedRecords encodedRecords() {
+        if (records instanceof RecordParts parts && !isSplit()) {
+            return parts.parts().get(0);
+        }
         return records instanceof EncodedRecords encoded ? encoded : null;
+    }
+
+    /** Returns the records if the caller passed them as parts, and otherwise null. */
+    @Nullable
+    RecordParts recordParts() {
+        return records instanceof RecordParts parts ? parts : null;
+    }
+
+    /** Returns whether the records take several batches. */
+    boolean isSplit() {
+        return records instanceof RecordParts parts && parts.parts().size() > 1;
     }
 
     /** Returns the number of records in each of the appends that this request combines, or an empty list. */

@@ -9,6 +9,7 @@ import io.daybook.stream.record.OpenBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,14 +82,7 @@ final class BatchQueue {
         fence = next;
         EncodedRecords encoded = request.encodedRecords();
         if (encoded != null && canStoreUnchanged(encoded.body())) {
-            closeOpenBatch();
-            ProducerSequence producer = request.options.producer();
-            List<Integer> appendSizes = request.appendSizes();
-            PendingBatch preencoded = new PendingBatch(
-                    stamp -> encoded.batch(offset, producer, appendSizes, stamp, env.allocator()), fence);
-            preencoded.addEncodedRequest(request, offset);
-            closedBatches().add(preencoded);
-            newest = preencoded;
+            addUnchanged(request, offset);
             return true;
         }
         PendingBatch batch = open;
@@ -112,6 +106,20 @@ final class BatchQueue {
         }
         batch.add(request, offset);
         return first;
+    }
+
+    /** Adds the pre-encoded records of {@code request} as a batch of their own, starting at {@code offset}. */
+    void addUnchanged(AppendRequest request, long offset) {
+        EncodedRecords encoded = Objects.requireNonNull(request.encodedRecords());
+        fence = Math.max(fence, request.options.fence());
+        closeOpenBatch();
+        ProducerSequence producer = request.options.producer();
+        List<Integer> appendSizes = request.appendSizes();
+        PendingBatch preencoded = new PendingBatch(
+                stamp -> encoded.batch(offset, producer, appendSizes, stamp, env.allocator()), fence);
+        preencoded.addEncodedRequest(request, offset);
+        closedBatches().add(preencoded);
+        newest = preencoded;
     }
 
     /**

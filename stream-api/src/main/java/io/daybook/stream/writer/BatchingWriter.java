@@ -21,6 +21,7 @@ import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.TailState;
 import java.time.Duration;
 import java.util.List;
@@ -558,7 +559,11 @@ final class BatchingWriter implements StreamWriter {
             if (!request.options.proxied().leader()) {
                 endLeadership();
             }
-            assign(request);
+            if (request.isSplit()) {
+                assignParts(request);
+            } else {
+                assign(request);
+            }
             if (batches.isTargetSizeReached()) {
                 send();
             }
@@ -646,8 +651,15 @@ final class BatchingWriter implements StreamWriter {
             if (number.sequence() != sent.sequence()) {
                 request.options = request.options.withProducer(number);
             }
-            StreamException refused = env.producers().refusal(number, request.count, env.name());
-            request.duplicateResult = refused == null ? env.producers().findDuplicate(number, request.count) : null;
+            RecordParts parts = request.recordParts();
+            StreamException refused = parts == null
+                    ? env.producers().refusal(number, request.count, env.name())
+                    : env.producers().refusal(number, parts, env.name());
+            if (refused == null) {
+                request.duplicateResult = request.isSplit()
+                        ? env.producers().findSplitDuplicate(number, request.count)
+                        : env.producers().findDuplicate(number, request.count);
+            }
             if (request.duplicateResult != null && request.options.proxied().isCombined()) {
                 int appends = request.appendSizes().size();
                 AppendResult whole = request.options.proxied().whole()
@@ -748,6 +760,23 @@ final class BatchingWriter implements StreamWriter {
             linger();
             chain.start();
         }
+    }
+
+    /** Assigns the next offsets to all parts of {@code request} in one step, so that no other append lies between. */
+    private void assignParts(AppendRequest request) {
+        long offset = assignedOffset.get();
+        List<AppendRequest> parts = new SplitAppend(request, env.producers(), env.name()).requests();
+        request.encoded(offset);
+        for (AppendRequest part : parts) {
+            ProducerSequence producer = part.options.producer();
+            if (producer != null) {
+                env.producers().assign(producer, offset, part.count);
+            }
+            batches.addUnchanged(part, offset);
+            offset += part.count;
+        }
+        assignedOffset.lazySet(offset);
+        chain.start();
     }
 
     private void linger() {

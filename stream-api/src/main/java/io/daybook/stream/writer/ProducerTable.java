@@ -6,6 +6,7 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
+import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.proto.ProducerEntry;
 import io.daybook.stream.record.proto.ProducerRange;
 import io.daybook.stream.record.proto.ProducerResult;
@@ -132,6 +133,11 @@ final class ProducerTable {
             return epoch > 0 ? RESULTS_PER_PRODUCER : Math.min(stored + 1, RESULTS_PER_PRODUCER);
         }
 
+        /** Returns whether a number precedes the first run, although there are too few runs for any to be dropped. */
+        boolean startedAfter(long sequence) {
+            return !runs.isEmpty() && runs.size() < RUNS_PER_PRODUCER && sequence < runs.getFirst().sequence;
+        }
+
         boolean isIdleSince(long millis) {
             return assigned == stored && usedMillis <= millis;
         }
@@ -233,6 +239,31 @@ final class ProducerTable {
                                 .formatted(number.producer(), stream, number.sequence(), expected));
     }
 
+    /** Returns why the batch of a Kafka producer must be rejected, or null. {@link RecordParts} has the rules. */
+    @Nullable
+    StreamException refusal(ProducerSequence number, RecordParts records, String stream) {
+        Producer state = find(number.producer());
+        if (state == null && records.mayStartProducer()) {
+            return refusal(ProducerSequence.ofRecords(number.producer(), number.epoch(), 0), 1, stream);
+        }
+        if (state != null && state.epoch == number.epoch() && state.startedAfter(number.sequence())) {
+            return new StreamException.SequenceGap(
+                    state.assigned + 1,
+                    "producer %d of stream %s appends number %d, but started with a later number"
+                            .formatted(number.producer(), stream, number.sequence()));
+        }
+        // An earlier owner may have stored only the first parts.
+        return refusal(number, records.parts().size() > 1 ? 1 : records.size(), stream);
+    }
+
+    /** Returns how many sequence numbers are assigned, counting from {@code number}. */
+    int assignedFrom(ProducerSequence number) {
+        Producer state = find(number.producer());
+        return state == null || state.epoch != number.epoch()
+                ? 0
+                : Math.toIntExact(state.assigned + 1 - number.sequence());
+    }
+
     /**
      * Returns the result of the original if the append is a duplicate, and otherwise null. The append must have passed
      * {@link #refusal}.
@@ -240,11 +271,25 @@ final class ProducerTable {
     @Nullable
     AppendResult findDuplicate(ProducerSequence number, int records) {
         Producer producer = find(number.producer());
-        if (producer == null || number.epoch() > producer.epoch || number.sequence() > producer.assigned) {
+        if (producer == null || number.epoch() > producer.epoch || lastOf(number, records) > producer.assigned) {
             return null;
         }
         AppendResult result = producer.result(number.sequence(), lastOf(number, records));
         return result == null ? new AppendResult(-1, -1, 0, true) : result;
+    }
+
+    /**
+     * Returns the result of the original if an append of several batches is a duplicate, and otherwise null. If a retry
+     * has completed the original, records of other producers can lie between its first and last offset.
+     */
+    @Nullable
+    AppendResult findSplitDuplicate(ProducerSequence number, int records) {
+        AppendResult first = findDuplicate(number, 1);
+        AppendResult last = findDuplicate(number.next(records - 1), 1);
+        if (first == null || last == null) {
+            return null;
+        }
+        return first.firstOffset() < 0 ? first : new AppendResult(first.firstOffset(), last.lastOffset(), 0, true);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.daybook.stream.record.EncodedBody;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
+import io.daybook.stream.record.RecordParts;
 import java.util.List;
 
 /**
@@ -36,13 +37,33 @@ final class RecordLimits {
         // Appends of one record each share a frame.
         long frames = options.producer() == null ? 0 : appends == records.size() ? 1 : Math.max(1, appends);
         long size = frames * RecordFormat.FRAME_BYTES;
+        if (records instanceof RecordParts parts) {
+            return size(parts, size);
+        }
         if (records instanceof EncodedRecords encoded) {
+            checkRecordSize(encoded.recordBytesMax());
             size += size(encoded);
         } else {
             for (LogRecord record : records) {
                 size += size(record);
             }
         }
+        return checkBatchSize(size);
+    }
+
+    /** Returns the space that the parts take in the queue. It is capped, so that an empty queue accepts them. */
+    private int size(RecordParts records, long frameBytes) {
+        long size = 0;
+        for (EncodedRecords part : records.parts()) {
+            size += checkBatchSize(frameBytes + size(part));
+        }
+        return Math.toIntExact(
+                records.parts().size() == 1
+                        ? size
+                        : Math.min(size, env.settings().queueSizeMax().bytes() / 2));
+    }
+
+    private int checkBatchSize(long size) {
         int batchBytesMax = env.batchBytesMax();
         if (size + headerBytes > batchBytesMax) {
             throw new StreamException.TooLarge(
@@ -52,10 +73,10 @@ final class RecordLimits {
         return (int) size;
     }
 
-    /** Applies the same limits to pre-encoded records, and returns an upper bound on their size. */
+    /** Validates the txids and event times of pre-encoded records, and returns an upper bound on their size. */
     private long size(EncodedRecords records) {
         EncodedBody body = records.body();
-        checkRecord(records.recordBytesMax(), body.hasTxids());
+        checkTxid(body.hasTxids());
         if (!eventTimes && records.needsEventTimes()) {
             throw RecordFormat.noEventTimes(env.name());
         }
@@ -67,7 +88,8 @@ final class RecordLimits {
     /** Validates a single-record append, and returns an upper bound on the bytes that it adds to a batch. */
     int size(LogRecord record) {
         long content = record.contentBytes();
-        checkRecord(content, record.txid() != LogRecord.NO_TXID);
+        checkRecordSize(content);
+        checkTxid(record.txid() != LogRecord.NO_TXID);
         if (!eventTimes && RecordFormat.needsEventTimes(record)) {
             throw RecordFormat.noEventTimes(env.name());
         }
@@ -81,13 +103,16 @@ final class RecordLimits {
         return size;
     }
 
-    private void checkRecord(long content, boolean hasTxid) {
+    private void checkRecordSize(long content) {
         long recordBytesMax = env.config().recordSizeMax().bytes();
         if (content > recordBytesMax) {
             throw new StreamException.TooLarge(
                     "a record of %d bytes for stream %s is over the limit of %d; nothing was sent"
                             .formatted(content, env.name(), recordBytesMax));
         }
+    }
+
+    private void checkTxid(boolean hasTxid) {
         if (applicationTxids != hasTxid) {
             throw new StreamException.Invalid(
                     applicationTxids

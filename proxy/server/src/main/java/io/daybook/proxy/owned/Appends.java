@@ -4,6 +4,7 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public interface Appends extends AutoCloseable {
 
-    /** Appends all records or none. */
+    /** Appends all records or none, unless they are {@link RecordParts}. */
     CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options);
 
     /** Ends the session. Appends that have already been submitted are still stored. */
@@ -26,6 +27,9 @@ public interface Appends extends AutoCloseable {
      * Returns the size that counts for quotas and memory limits: the content of the records, plus one byte per record.
      */
     static long bytes(List<LogRecord> records) {
+        if (records instanceof RecordParts parts) {
+            return parts.size() + parts.contentBytes();
+        }
         long content = records instanceof EncodedRecords encoded
                 ? encoded.contentBytes()
                 : records.stream().mapToLong(LogRecord::contentBytes).sum();

@@ -14,6 +14,7 @@ import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -101,6 +102,9 @@ final class OrderedAppends implements Appends {
         }
 
         private boolean hasTxids() {
+            if (records instanceof RecordParts) {
+                return false;
+            }
             return records instanceof EncodedRecords encoded
                     ? encoded.body().hasTxids()
                     : !records.isEmpty() && records.get(0).txid() != LogRecord.NO_TXID;

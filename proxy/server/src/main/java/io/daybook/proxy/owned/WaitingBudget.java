@@ -23,20 +23,25 @@ final class WaitingBudget {
 
     /** Charges a waiting request, or returns false if it does not fit. */
     synchronized boolean tryReserve(long size) {
-        if (bytes + size > BYTES_MAX) {
+        if (bytes + charge(size) > BYTES_MAX) {
             return false;
         }
-        bytes += size;
+        bytes += charge(size);
         return true;
     }
 
     /** Charges a request that must be admitted, even above the limit. */
     synchronized void reserve(long size) {
-        bytes += size;
+        bytes += charge(size);
     }
 
     synchronized void release(long size) {
-        bytes -= size;
+        bytes -= charge(size);
+    }
+
+    /** Caps the charge of a request, because a batch of a Kafka producer can be larger than the whole budget. */
+    private static long charge(long size) {
+        return Math.min(size, BYTES_MAX / 2);
     }
 
     /** Charges a request that waits for its name to be resolved, or returns false if it does not fit. */

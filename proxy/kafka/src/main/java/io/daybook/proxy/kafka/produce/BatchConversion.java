@@ -5,10 +5,10 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.RecordHeader;
-import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordEncoder;
+import io.daybook.stream.record.RecordParts;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -28,24 +28,44 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates one Kafka record batch and converts it to Daybook's format. Keys and values are copied from buffer to
- * buffer, without an object per record.
+ * buffer, without an object per record. Records that exceed the stream's batch size are divided into parts.
  */
 final class BatchConversion {
+    private static final int VARINT_BYTES_MAX = 5;
+    // A record can grow by its length field and by an absolute event time.
+    private static final int RECORD_GROWTH_BYTES_MAX = 16;
+    private static final int KEYLESS_REPORTED_MAX = 1_000;
+
     private final DefaultRecordBatch batch;
-    private final boolean eventTimes;
-    private final ByteBuffer input;
-    // Views of the input, which are moved from record to record.
-    private final ByteBuffer keyView;
-    private final ByteBuffer valueView;
+    private final BatchRules rules;
+    private final BatchDecompression source;
     private final List<RecordHeader> headers = new ArrayList<>();
+    private final List<EncodedRecords> parts = new ArrayList<>();
+    // The indexes of the first records that lack a required key.
+    private final List<Integer> keyless = new ArrayList<>();
+    private long plainBytes;
+    // The memory that is left for parts. Once it is negative, parts are only measured.
+    private long freeBytes;
+    private ByteBuffer input;
+    // Views of the input, which are moved from record to record.
+    private ByteBuffer keyView;
+    private ByteBuffer valueView;
+
+    /** The result of a conversion. */
+    sealed interface Result {}
+
+    /** The size of a valid batch whose converted records were discarded, because they needed too much memory. */
+    record Measured(long plainBytes) implements Result {}
 
     /** The append that stores a batch. It does not refer to the buffers of the request. */
-    record Converted(EncodedRecords records, AppendOptions options) {}
+    record Converted(RecordParts records, AppendOptions options) implements Result {}
 
-    private BatchConversion(DefaultRecordBatch batch, ByteBuffer input, boolean eventTimes) {
+    private BatchConversion(DefaultRecordBatch batch, BatchDecompression source, BatchRules rules, long freeBytes) {
+        this.freeBytes = freeBytes;
         this.batch = batch;
-        this.input = input;
-        this.eventTimes = eventTimes;
+        this.source = source;
+        this.rules = rules;
+        this.input = source.fill(VARINT_BYTES_MAX);
         this.keyView = input.duplicate();
         this.valueView = input.duplicate();
     }
@@ -54,25 +74,23 @@ final class BatchConversion {
      * Converts the records of one partition of a Produce request.
      *
      * @param version the version of the request
+     * @param oldest whether the producer will not retry any earlier batch; see {@link ProducerOrder}
+     * @param memoryBytes how much memory the converted records may hold
      * @throws ApiException if the batch is malformed, or is of a kind that the stream cannot store
-     * @throws StreamException.TooLarge if the batch or one of its records exceeds the stream's limit
+     * @throws StreamException.TooLarge if the batch or one of its records exceeds a limit
      */
-    static Converted convert(@Nullable BaseRecords sent, short version, StreamConfig config) {
+    static Result convert(@Nullable BaseRecords sent, short version, BatchRules rules, boolean oldest, long memoryBytes) {
         if (!(sent instanceof MemoryRecords records)) {
             throw new InvalidRecordException("the request has no record batch for the partition");
         }
         DefaultRecordBatch batch = onlyBatch(records, version);
         ByteBuffer body = records.buffer().slice();
         body.position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-        ByteBuffer plain = BatchDecompression.decompress(
-                compression(batch), body, (int) config.batchSizeMax().bytes());
-        EncodedRecords encoded = new BatchConversion(batch, plain, config.eventTimes()).encode();
-        // The writer checks this too, but its refusal would also fail the batches that are pipelined behind this one.
-        if (encoded.recordBytesMax() > config.recordSizeMax().bytes()) {
-            throw new StreamException.TooLarge("a record of %d bytes is over the topic's max.message.bytes of %d"
-                    .formatted(encoded.recordBytesMax(), config.recordSizeMax().bytes()));
+        int size = batch.sizeInBytes();
+        try (BatchDecompression source = new BatchDecompression(
+                compression(batch), body, rules.plainBytesMax(size), () -> rules.batchTooLarge(size))) {
+            return new BatchConversion(batch, source, rules, memoryBytes).encode(oldest);
         }
-        return new Converted(encoded, options(batch));
     }
 
     private static DefaultRecordBatch onlyBatch(MemoryRecords records, short version) {
@@ -116,33 +134,79 @@ final class BatchConversion {
                 ProducerSequence.ofRecords(batch.producerId(), batch.producerEpoch(), batch.baseSequence()));
     }
 
-    private EncodedRecords encode() {
+    private Result encode(boolean oldest) {
         Integer declared = batch.countOrNull();
         int count = declared == null ? 0 : declared;
-        if (count < 1 || count > input.remaining() || batch.lastOffset() - batch.baseOffset() != count - 1) {
+        if (count < 1 || batch.lastOffset() - batch.baseOffset() != count - 1) {
             throw new InvalidRecordException(
-                    "the batch declares %d records, which does not match its size or offsets".formatted(count));
+                    "the batch declares %d records, which does not match its offsets".formatted(count));
         }
+        int partBytesMax = rules.partBytesMax();
         // An absolute event time takes a few more bytes than Kafka's deltas.
-        RecordEncoder encoder = new RecordEncoder(input.remaining() + Math.min(4 * count, input.remaining()));
+        long expected = input.remaining() + Math.min(4L * count, input.remaining());
+        RecordEncoder encoder = new RecordEncoder((int) Math.min(expected, partBytesMax));
         for (int index = 0; index < count; index++) {
             try {
-                copyRecord(index, encoder);
+                int length = loadRecord();
+                if (index > 0 && encoder.size() + length + RECORD_GROWTH_BYTES_MAX > partBytesMax) {
+                    addPart(encoder.finish(rules.config().codec()));
+                    encoder = new RecordEncoder(partBytesMax);
+                }
+                copyRecord(index, length, encoder);
             } catch (BufferUnderflowException | IllegalArgumentException malformed) {
                 throw new InvalidRecordException(
                         "record %d of the batch is missing or malformed".formatted(index), malformed);
             }
         }
-        if (input.hasRemaining()) {
+        if (source.fill(1).hasRemaining()) {
             throw new InvalidRecordException("the batch has data after its %d declared records".formatted(count));
         }
-        // The writer compresses, after it has merged small batches.
-        return encoder.finish(Codec.NONE);
+        // The writer compresses a single part itself, after it has merged small batches.
+        addPart(encoder.finish(parts.isEmpty() ? Codec.NONE : rules.config().codec()));
+        if (!keyless.isEmpty()) {
+            throw new MissingKeysException(keyless);
+        }
+        return freeBytes < 0 ? new Measured(plainBytes) : new Converted(new RecordParts(parts, oldest), options(batch));
     }
 
-    private void copyRecord(int index, RecordEncoder encoder) {
-        int length = ByteUtils.readVarint(input);
-        int start = input.position();
+    private void addPart(EncodedRecords part) {
+        if (!rules.allowsRecord(batch.sizeInBytes(), part.recordBytesMax())) {
+            throw rules.batchTooLarge(batch.sizeInBytes());
+        }
+        // The writer checks this too, but its refusal would also fail the batches that are pipelined behind this one.
+        if (part.body().plainLength() > rules.partBytesMax()) {
+            throw rules.recordTooLarge(part.body().plainLength());
+        }
+        plainBytes += part.body().plainLength();
+        freeBytes -= part.body().bytes().length;
+        if (freeBytes >= 0) {
+            parts.add(part);
+        }
+    }
+
+    /** Reads and returns the length of the next record, and makes the input contain the rest of that record. */
+    private int loadRecord() {
+        int length = ByteUtils.readVarint(source.fill(VARINT_BYTES_MAX));
+        int loaded = Math.min(length, rules.config().batchSizeMax().intBytes());
+        input = source.fill(loaded);
+        if (input.remaining() < loaded) {
+            throw new BufferUnderflowException();
+        }
+        if (loaded < length) {
+            throw rules.recordTooLarge(length);
+        }
+        // The source replaces its buffer only with a larger one.
+        if (input.capacity() != keyView.capacity()) {
+            keyView = input.duplicate();
+            valueView = input.duplicate();
+        }
+        return length;
+    }
+
+    private void copyRecord(int index, int length, RecordEncoder encoder) {
+        int limit = input.limit();
+        // The fields of a malformed record must not extend over the rest of a large batch.
+        input.limit(input.position() + length);
         // Skip the record's attributes, which Kafka does not use.
         input.get();
         long timestamp = batch.baseTimestamp() + ByteUtils.readVarlong(input);
@@ -150,14 +214,18 @@ final class BatchConversion {
         ByteBuffer key = readField(keyView);
         ByteBuffer value = readField(valueView);
         readHeaders();
-        if (input.position() - start != length || offsetDelta != index) {
+        if (input.hasRemaining() || offsetDelta != index) {
             throw new InvalidRecordException("record %d of the batch has a wrong length or offset".formatted(index));
+        }
+        input.limit(limit);
+        if (key == null && rules.keysRequired() && keyless.size() < KEYLESS_REPORTED_MAX) {
+            keyless.add(index);
         }
         encoder.add(eventTime(timestamp), key, headers, value);
     }
 
     private long eventTime(long timestamp) {
-        if (!eventTimes || timestamp == RecordBatch.NO_TIMESTAMP) {
+        if (!rules.keepsTimestamps() || timestamp == RecordBatch.NO_TIMESTAMP) {
             return LogRecord.NO_EVENT_TIME;
         }
         if (timestamp < 0) {
@@ -189,7 +257,7 @@ final class BatchConversion {
             if (name == null) {
                 throw new InvalidRecordException("a record has a header without a name");
             }
-            if (value == null && !eventTimes) {
+            if (value == null && !rules.config().eventTimes()) {
                 throw new InvalidRecordException(
                         "a LogAppendTime topic cannot store a null header value; send an empty value");
             }

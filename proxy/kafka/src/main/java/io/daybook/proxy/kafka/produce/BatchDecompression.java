@@ -4,119 +4,158 @@ import io.daybook.stream.StreamException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.util.function.Supplier;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.BufferSupplier;
+import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyCodec;
 
-/** Decompresses the records of a Kafka batch, and stops at a limit whatever sizes the data declares. */
-final class BatchDecompression {
+/**
+ * Decompresses the records of a Kafka batch piece by piece, and stops at a limit whatever sizes the data declares. Not
+ * thread-safe.
+ */
+final class BatchDecompression implements AutoCloseable {
     private static final byte[] SNAPPY_MAGIC = SnappyCodec.getMagicHeader();
     // The first guess of how much larger the records are after decompression.
     private static final int EXPECTED_RATIO = 4;
+    private static final int INITIAL_BYTES_MAX = 256 << 10;
 
+    private final CompressionType type;
+    private final ByteBuffer compressed;
     private final int bytesMax;
-    private byte[] plain;
-    private int length;
+    private final Supplier<StreamException> tooLarge;
+    private final boolean snappyChunks;
+    private @Nullable InputStream stream;
+    // Its remaining bytes are decompressed and have not been read.
+    private ByteBuffer window;
+    private long totalBytes;
+    private boolean ended;
 
-    private BatchDecompression(int compressedBytes, int bytesMax) {
+    /** Borrows {@code records}. {@code tooLarge} creates the failure for more than {@code bytesMax} of output. */
+    BatchDecompression(CompressionType type, ByteBuffer records, int bytesMax, Supplier<StreamException> tooLarge) {
+        this.type = type;
+        this.compressed = records;
         this.bytesMax = bytesMax;
-        this.plain = new byte[(int) Math.min(bytesMax, (long) EXPECTED_RATIO * compressedBytes)];
+        this.tooLarge = tooLarge;
+        this.snappyChunks = type == CompressionType.SNAPPY && hasSnappyHeader(records);
+        if (type == CompressionType.NONE) {
+            window = records;
+            ended = true;
+            count(records.remaining());
+        } else {
+            long expected = (long) EXPECTED_RATIO * records.remaining();
+            window = ByteBuffer.allocate((int) Math.min(INITIAL_BYTES_MAX, expected)).limit(0);
+        }
     }
 
     /**
-     * Returns the decompressed records, which are {@code records} itself if the batch is not compressed.
+     * Returns a buffer with the unread bytes: at least {@code bytes}, unless the records end before that. The caller
+     * advances its position, and may use it until the next call.
      *
-     * @throws StreamException.TooLarge if the result would exceed {@code bytesMax}
      * @throws InvalidRecordException if the data is malformed
      */
-    static ByteBuffer decompress(CompressionType type, ByteBuffer records, int bytesMax) {
-        if (type == CompressionType.NONE) {
-            if (records.remaining() > bytesMax) {
-                throw tooLarge(bytesMax);
-            }
-            return records;
-        }
-        BatchDecompression output = new BatchDecompression(records.remaining(), bytesMax);
+    ByteBuffer fill(int bytes) {
         try {
-            if (type == CompressionType.SNAPPY) {
-                output.readSnappy(records);
-            } else {
-                output.readStream(type, records);
+            while (!ended && window.remaining() < bytes) {
+                if (type == CompressionType.SNAPPY) {
+                    readSnappy();
+                } else {
+                    readStream();
+                }
             }
-        } catch (IOException | KafkaException malformed) {
-            throw new InvalidRecordException(
-                    "the records of the batch are not valid %s data".formatted(type.name), malformed);
+        } catch (IOException | KafkaException failure) {
+            throw malformed(failure);
         }
-        return ByteBuffer.wrap(output.plain, 0, output.length);
+        return window;
     }
 
-    private void readStream(CompressionType type, ByteBuffer records) throws IOException {
-        try (InputStream input = Compression.of(type)
-                .build()
-                .wrapForInput(records, RecordBatch.MAGIC_VALUE_V2, BufferSupplier.NO_CACHING)) {
-            for (int next = input.read(); next >= 0; next = input.read()) {
-                ensureSpace(1);
-                plain[length++] = (byte) next;
-                length += input.readNBytes(plain, length, plain.length - length);
-            }
+    private void readStream() throws IOException {
+        InputStream input = stream;
+        if (input == null) {
+            input = Compression.of(type)
+                    .build()
+                    .wrapForInput(compressed, RecordBatch.MAGIC_VALUE_V2, BufferSupplier.NO_CACHING);
+            stream = input;
         }
+        ensureSpace(1);
+        int space = window.capacity() - window.limit();
+        int read = input.readNBytes(window.array(), window.limit(), space);
+        count(read);
+        window.limit(window.limit() + read);
+        ended = read < space;
     }
 
     /**
-     * Reads the chunks that Java clients write, or the single block of librdkafka. The library's stream is not used,
-     * because it allocates whatever size a chunk declares.
+     * Reads one of the chunks that Java clients write, or the single block of librdkafka. The library's stream is not
+     * used, because it allocates whatever size a chunk declares.
      */
-    private void readSnappy(ByteBuffer records) throws IOException {
-        byte[] bytes = new byte[records.remaining()];
-        records.get(bytes);
-        if (!hasSnappyHeader(bytes, 0)) {
-            readSnappyBlock(bytes, 0, bytes.length);
-            return;
-        }
-        ByteBuffer chunks = ByteBuffer.wrap(bytes);
-        while (chunks.hasRemaining()) {
-            int size = SnappyCodec.headerSize();
+    private void readSnappy() throws IOException {
+        if (!snappyChunks) {
+            readSnappyBlock(compressed.remaining());
+        } else if (hasSnappyHeader(compressed)) {
             // A client may concatenate several streams, each with its own header.
-            if (!hasSnappyHeader(bytes, chunks.position())) {
-                size = chunks.remaining() < Integer.BYTES ? -1 : chunks.getInt();
-                if (size < 0 || size > chunks.remaining()) {
-                    throw new IOException("a chunk extends past the end of the batch");
-                }
-                readSnappyBlock(bytes, chunks.position(), size);
+            compressed.position(compressed.position() + SnappyCodec.headerSize());
+        } else {
+            int size = compressed.remaining() < Integer.BYTES ? -1 : compressed.getInt();
+            if (size < 0 || size > compressed.remaining()) {
+                throw new IOException("a chunk extends past the end of the batch");
             }
-            chunks.position(chunks.position() + size);
+            readSnappyBlock(size);
+        }
+        ended = !compressed.hasRemaining();
+    }
+
+    private static boolean hasSnappyHeader(ByteBuffer bytes) {
+        return bytes.remaining() >= SnappyCodec.headerSize()
+                && bytes.slice(bytes.position(), SNAPPY_MAGIC.length).equals(ByteBuffer.wrap(SNAPPY_MAGIC));
+    }
+
+    private void readSnappyBlock(int size) throws IOException {
+        byte[] block = new byte[size];
+        compressed.get(block);
+        int length = Snappy.uncompressedLength(block);
+        count(Integer.toUnsignedLong(length));
+        if (length > INITIAL_BYTES_MAX && !Snappy.isValidCompressedBuffer(block)) {
+            throw new IOException("a block does not have its declared size");
+        }
+        ensureSpace(length);
+        window.limit(window.limit() + Snappy.uncompress(block, 0, size, window.array(), window.limit()));
+    }
+
+    private void count(long bytes) {
+        totalBytes += bytes;
+        if (totalBytes > bytesMax) {
+            throw tooLarge.get();
         }
     }
 
-    private static boolean hasSnappyHeader(byte[] bytes, int index) {
-        return bytes.length - index >= SnappyCodec.headerSize()
-                && Arrays.equals(bytes, index, index + SNAPPY_MAGIC.length, SNAPPY_MAGIC, 0, SNAPPY_MAGIC.length);
-    }
-
-    private void readSnappyBlock(byte[] bytes, int index, int size) throws IOException {
-        ensureSpace(Integer.toUnsignedLong(Snappy.uncompressedLength(bytes, index, size)));
-        length += Snappy.uncompress(bytes, index, size, plain, length);
-    }
-
-    private void ensureSpace(long bytes) {
-        long needed = length + bytes;
-        if (needed > bytesMax) {
-            throw tooLarge(bytesMax);
-        }
-        if (needed > plain.length) {
-            plain = Arrays.copyOf(plain, (int) Math.min(bytesMax, Math.max(needed, 2L * plain.length)));
+    /** Frees {@code bytes} after the limit of the window. */
+    private void ensureSpace(int bytes) {
+        int unread = window.remaining();
+        if (window.capacity() - unread < bytes) {
+            window = ByteBuffer.allocate(unread + Math.max(unread, bytes)).put(window).flip();
+        } else if (window.capacity() - window.limit() < bytes) {
+            window.compact().flip();
         }
     }
 
-    private static StreamException tooLarge(int bytesMax) {
-        return new StreamException.TooLarge(
-                "the batch has more than the stream's limit of %d bytes without compression; ".formatted(bytesMax)
-                        + "send smaller records, or lower batch.size if the batch has several records");
+    private InvalidRecordException malformed(Exception cause) {
+        return new InvalidRecordException("the records of the batch are not valid %s data".formatted(type.name), cause);
+    }
+
+    @Override
+    public void close() {
+        if (stream != null) {
+            try {
+                stream.close();
+            } catch (IOException failure) {
+                throw malformed(failure);
+            }
+        }
     }
 }

@@ -16,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread safety: thread-safe.
  */
 final class ConversionMemory {
+    // What a conversion may hold before it is charged. Each thread runs one conversion at a time.
+    private static final long UNCHARGED_BYTES_MAX = 8 << 20;
+
     private final MemoryBudget requests;
     private final MemoryBudget expansions;
     private final Loop loop;
@@ -38,6 +41,11 @@ final class ConversionMemory {
         private final Reservation expansion = expansions.newReservation();
 
         private Charge() {}
+
+        /** Returns how much memory the conversion of a batch of {@code sentBytes} may use before {@link #tryHold}. */
+        long allowance(long sentBytes) {
+            return Math.max(Math.max(UNCHARGED_BYTES_MAX, 2 * sentBytes), expansion.bytes());
+        }
 
         /** Charges a batch that had {@code sentBytes} in its request, or returns false if it has to wait. */
         boolean tryHold(long bytes, long sentBytes, Object client) {

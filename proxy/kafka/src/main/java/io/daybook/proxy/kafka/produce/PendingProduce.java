@@ -47,7 +47,7 @@ final class PendingProduce {
     private final ProduceRequest produce;
     private final TopicCatalog topics;
     private final ProxyOperations proxy;
-    private final UnknownProducerLog unknownProducers;
+    private final ProducerOrder order;
     private final EventExecutor executor;
     private final ConversionMemory memory;
     // The memory of the request after its connection has closed. Until then, the connection charges it.
@@ -65,18 +65,18 @@ final class PendingProduce {
     private record TopicLookup(TopicProduceData data, CompletableFuture<Topic> topic) {}
 
     private record Batch(
-            Topic topic, PartitionProduceData data, PartitionProduceResponse result, ConversionMemory.Charge charge) {}
+            Topic topic, PartitionProduceData data, PartitionProduceResponse result, ConversionMemory.Charge charge, ProducerOrder.Arrival arrival) {}
 
     private record Append(
-            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result) {}
+            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result, ProducerOrder.Arrival arrival) {}
 
     PendingProduce(
-            KafkaRequest request, TopicCatalog topics, StreamService service, ConversionMemory memory, UnknownProducerLog unknownProducers) {
+            KafkaRequest request, TopicCatalog topics, StreamService service, ConversionMemory memory, ProducerOrder order) {
         this.request = request;
         this.produce = request.message(ProduceRequest.class);
         this.topics = topics;
         this.proxy = service.proxies();
-        this.unknownProducers = unknownProducers;
+        this.order = order;
         this.executor = request.connection().executor();
         this.memory = memory;
         this.orphaned = service.memory().requests().newReservation();
@@ -142,6 +142,13 @@ final class PendingProduce {
                 }
             } catch (RuntimeException failure) {
                 batch.charge().close();
+                if (failure instanceof StreamException.TooLarge || failure instanceof ApiException) {
+                    // The batch may have been decompressed before it was refused.
+                    bytesInTurn = TURN_BYTES;
+                }
+                if (failure instanceof MissingKeysException missing) {
+                    batch.result().setRecordErrors(missing.recordErrors());
+                }
                 fail(batch.topic(), batch.result(), ProduceErrors.of(failure));
             }
             unstarted.removeFirst();
@@ -169,8 +176,9 @@ final class PendingProduce {
                     .setIndex(partition.index())
                     .setBaseOffset(ProduceResponse.INVALID_OFFSET);
             topicResult.partitionResponses().add(result);
+            ProducerOrder.Arrival arrival = order.arrive(lookup.data().name(), partition, request.version());
             try {
-                unstarted.add(new Batch(lookup.topic().join(), partition, result, memory.newCharge()));
+                unstarted.add(new Batch(lookup.topic().join(), partition, result, memory.newCharge(), arrival));
             } catch (CompletionException failure) {
                 fail(result, ProduceErrors.ofLookup(Futures.cause(failure)));
             }
@@ -187,17 +195,23 @@ final class PendingProduce {
         }
         Session session = sessions.join(request.caller(), partition.stream());
         joined.add(session);
-        Converted batch = BatchConversion.convert(data.records(), request.version(), topic.config());
-        int bytes = batch.records().body().plainLength();
-        bytesInTurn += bytes;
         ConversionMemory.Charge charge = sent.charge();
-        if (!charge.tryHold(bytes, data.records().sizeInBytes(), request.connection())) {
+        int sentBytes = data.records() == null ? 0 : data.records().sizeInBytes();
+        BatchConversion.Result conversion = BatchConversion.convert(
+                data.records(), request.version(), BatchRules.of(topic), sent.arrival().isOldest(), charge.allowance(sentBytes));
+        if (conversion instanceof BatchConversion.Measured measured) {
+            return charge.awaitSpace(measured.plainBytes());
+        }
+        Converted batch = (Converted) conversion;
+        long bytes = batch.records().plainBytes();
+        bytesInTurn += bytes;
+        if (!charge.tryHold(bytes, sentBytes, request.connection())) {
             // Only the conversion reveals the size. Its result is discarded, so that a waiting batch holds nothing.
             return charge.awaitSpace(bytes);
         }
         CompletableFuture<AppendResult> stored =
                 session.append(batch).whenComplete((result, failure) -> charge.close());
-        appends.add(new Append(topic, session, stored, sent.result()));
+        appends.add(new Append(topic, session, stored, sent.result(), sent.arrival()));
         return null;
     }
 
@@ -241,11 +255,10 @@ final class PendingProduce {
         try {
             stored = append.stored().join();
         } catch (CompletionException failure) {
-            Throwable cause = Futures.cause(failure);
-            unknownProducers.onFailure(cause, request.context().clientAddress());
-            fail(append.topic(), result, ProduceErrors.of(cause));
+            fail(append.topic(), result, ProduceErrors.of(Futures.cause(failure)));
             return;
         }
+        append.arrival().onStored();
         if (stored.firstOffset() < 0) {
             String message = "the batch is already stored, but its offsets are no longer known";
             fail(result, new ApiError(Errors.DUPLICATE_SEQUENCE_NUMBER, message));

@@ -37,6 +37,12 @@ final class ProduceErrors {
 
     /** Returns the error for a batch that could not be converted or appended. */
     static ApiError of(Throwable failure) {
+        if (failure instanceof StreamException.UnknownProducer) {
+            // Every client retries this error; see ProducerOrder. UNKNOWN_PRODUCER_ID can be fatal.
+            return new ApiError(
+                    Errors.NOT_ENOUGH_REPLICAS,
+                    "the partition does not know this producer; retry from the oldest unacknowledged batch");
+        }
         if (failure instanceof StreamException known) {
             // librdkafka takes most other retriable errors as proof that the batch was not stored.
             Errors error = known.outcome() == Outcome.UNKNOWN ? Errors.REQUEST_TIMED_OUT : notApplied(known);
@@ -59,7 +65,7 @@ final class ProduceErrors {
             case UNAVAILABLE, THROTTLED, LIMIT_EXCEEDED -> Errors.NOT_ENOUGH_REPLICAS;
             case TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case INVALID, SEALED, FENCE_REJECTED -> Errors.INVALID_RECORD;
-            case SEQUENCE_GAP, UNKNOWN_PRODUCER -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case SEQUENCE_GAP -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
             case UNAUTHENTICATED -> Errors.SASL_AUTHENTICATION_FAILED;

@@ -19,7 +19,6 @@ final class ProduceHandler implements ApiHandler {
     private final StreamService service;
     private final TopicCatalog topics;
     private final ConversionMemory memory;
-    private final UnknownProducerLog unknownProducers = new UnknownProducerLog();
 
     ProduceHandler(StreamService service, TopicCatalog topics, Loop loop) {
         this.service = service;
@@ -30,7 +29,7 @@ final class ProduceHandler implements ApiHandler {
     @Override
     public CompletableFuture<@Nullable ProduceResponse> handle(KafkaRequest request) {
         Pipeline pipeline = request.connection().attachment(Pipeline.class, () -> new Pipeline(request.connection()));
-        PendingProduce produce = new PendingProduce(request, topics, service, memory, unknownProducers);
+        PendingProduce produce = new PendingProduce(request, topics, service, memory, pipeline.order);
         pipeline.add(new Waiting(produce, produce.lookUpTopics()));
         return produce.response();
     }
@@ -40,6 +39,7 @@ final class ProduceHandler implements ApiHandler {
     /** The Produce requests of one connection. */
     private final class Pipeline implements ConnectionState.Attachment {
         private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+        private final ProducerOrder order = new ProducerOrder();
         private final ConnectionState connection;
         private final PartitionSessions sessions;
 

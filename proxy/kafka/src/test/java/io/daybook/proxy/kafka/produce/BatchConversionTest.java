@@ -11,10 +11,14 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.record.RecordParts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.InvalidRecordException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.ApiException;
@@ -40,6 +44,7 @@ class BatchConversionTest {
             .batchSizeMax(DataSize.kibibytes(128))
             .build()
             .withEventTimes(true);
+    private static final BatchRules RULES = new BatchRules(CONFIG, 32 << 10, false, true);
     private static final Header[] HEADERS = new RecordHeaders()
             .add("h", bytes("1"))
             .add("h", null)
@@ -60,7 +65,11 @@ class BatchConversionTest {
     }
 
     private static Converted convert(MemoryRecords records) {
-        return BatchConversion.convert(records, VERSION, CONFIG);
+        return convert(records, RULES);
+    }
+
+    private static Converted convert(MemoryRecords records, BatchRules rules) {
+        return (Converted) BatchConversion.convert(records, VERSION, rules, false, Long.MAX_VALUE);
     }
 
     private static MemoryRecords withCorrectCrc(ByteBuffer batch) {
@@ -94,31 +103,77 @@ class BatchConversionTest {
 
     @Test
     void dropsTimesAndRefusesNullHeaderValuesWithoutEventTimes() {
-        StreamConfig config = CONFIG.withEventTimes(false);
+        BatchRules rules = new BatchRules(CONFIG.withEventTimes(false), 1_000, false, false);
 
-        assertThat(BatchConversion.convert(batch(CompressionType.NONE, RECORDS[1]), VERSION, config)
+        assertThat(convert(batch(CompressionType.NONE, RECORDS[1]), rules)
                         .records())
                 .containsExactly(LogRecord.of(""));
-        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.NONE, RECORDS), VERSION, config))
+        assertThatThrownBy(() -> convert(batch(CompressionType.NONE, RECORDS), rules))
                 .isInstanceOf(InvalidRecordException.class)
                 .hasMessageContaining("null header value");
     }
 
     @ParameterizedTest
     @EnumSource
-    void stopsAtLimitsOfStream(CompressionType type) {
-        SimpleRecord large = new SimpleRecord(new byte[30_000]);
+    void appliesLimitsOfStreamToBatchAboveMaxMessageBytes(CompressionType type) {
+        Random random = new Random(1);
+        SimpleRecord[] large = Stream.generate(() -> noise(random, 30_000)).limit(5).toArray(SimpleRecord[]::new);
 
-        assertThat(convert(batch(type, large, large, large, large)).records()).hasSize(4);
-        assertThatThrownBy(() -> convert(batch(type, large, large, large, large, large)))
+        assertThat(convert(batch(type, Arrays.copyOf(large, 4))).records()).hasSize(4);
+        assertThatThrownBy(() -> convert(batch(type, large)))
                 .isInstanceOf(StreamException.TooLarge.class)
                 .hasMessageContaining("batch.size");
         assertThatThrownBy(() -> convert(batch(type, new SimpleRecord(new byte[200_000]))))
                 .isInstanceOf(StreamException.TooLarge.class)
                 .hasMessageContaining("send smaller records");
-        assertThatThrownBy(() -> convert(batch(type, new SimpleRecord(new byte[40_000]))))
+        assertThatThrownBy(() -> convert(batch(type, noise(random, 40_000))))
                 .isInstanceOf(StreamException.TooLarge.class)
                 .hasMessageContaining("max.message.bytes");
+    }
+
+    private static SimpleRecord noise(Random random, int bytes) {
+        byte[] value = new byte[bytes];
+        random.nextBytes(value);
+        return new SimpleRecord(value);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void dividesBatchThatFitsMaxMessageBytes(CompressionType type) {
+        Random random = new Random(1);
+        List<String> values = IntStream.range(0, 300)
+                .mapToObj(i -> Integer.toString(i).repeat(random.nextInt(i % 20 == 0 ? 40_000 : 300)))
+                .toList();
+        MemoryRecords sent = batch(
+                type, values.stream().map(value -> new SimpleRecord(bytes(value))).toArray(SimpleRecord[]::new));
+        BatchRules exact = new BatchRules(CONFIG, sent.sizeInBytes(), false, true);
+        BatchRules lower = new BatchRules(CONFIG, sent.sizeInBytes() - 1, false, true);
+
+        RecordParts records = convert(sent, exact).records();
+
+        assertThat(records).isEqualTo(values.stream().map(LogRecord::of).toList());
+        assertThat(records.parts()).hasSizeGreaterThan(3);
+        assertThat(BatchConversion.convert(sent, VERSION, exact, false, 1_000))
+                .isEqualTo(new BatchConversion.Measured(records.plainBytes()));
+        assertThatThrownBy(() -> convert(sent, lower))
+                .hasMessageContaining("max.message.bytes");
+    }
+
+    @Test
+    void limitsExpansion() {
+        SimpleRecord[] records = new SimpleRecord[BatchRules.EXPANDED_BYTES_MAX / 100_000 + 1];
+        Arrays.fill(records, new SimpleRecord(new byte[100_000]));
+
+        assertThatThrownBy(() -> convert(batch(CompressionType.ZSTD, records)))
+                .isInstanceOf(StreamException.TooLarge.class)
+                .hasMessageContaining("expands");
+    }
+
+    private static ByteBuffer readSnappy(ByteBuffer block, int bytesMax) {
+        try (BatchDecompression source =
+                new BatchDecompression(CompressionType.SNAPPY, block, bytesMax, () -> RULES.batchTooLarge(1))) {
+            return source.fill(bytesMax);
+        }
     }
 
     @Test
@@ -126,9 +181,9 @@ class BatchConversionTest {
         ByteBuffer block = ByteBuffer.wrap(Snappy.compress(bytes("plain")));
         ByteBuffer fourGibibytes = ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, 0x0f, 0});
 
-        assertThat(BatchDecompression.decompress(CompressionType.SNAPPY, block, 5))
+        assertThat(readSnappy(block, 5))
                 .isEqualTo(ByteBuffer.wrap(bytes("plain")));
-        assertThatThrownBy(() -> BatchDecompression.decompress(CompressionType.SNAPPY, fourGibibytes, 1 << 20))
+        assertThatThrownBy(() -> readSnappy(fourGibibytes, 1 << 20))
                 .isInstanceOf(StreamException.TooLarge.class);
     }
 
@@ -160,7 +215,7 @@ class BatchConversionTest {
                 MemoryRecords.withTransactionalRecords(Compression.NONE, 7, (short) 0, 0, RECORDS))) {
             assertThatThrownBy(() -> convert(records)).isInstanceOf(InvalidRecordException.class);
         }
-        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, CONFIG))
+        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, false, 0))
                 .isInstanceOf(UnsupportedCompressionTypeException.class);
     }
 

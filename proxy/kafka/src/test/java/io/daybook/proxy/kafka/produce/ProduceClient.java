@@ -46,8 +46,12 @@ final class ProduceClient implements AutoCloseable {
     }
 
     void send(ProduceRequestData request) throws IOException {
-        RequestHeader header = new RequestHeader(ApiKeys.PRODUCE, VERSION, "test", correlationId++);
-        ByteBuffer body = new ProduceRequest(request, VERSION).serializeWithHeader(header);
+        send(request, VERSION);
+    }
+
+    void send(ProduceRequestData request, short version) throws IOException {
+        RequestHeader header = new RequestHeader(ApiKeys.PRODUCE, version, "test", correlationId++);
+        ByteBuffer body = new ProduceRequest(request, version).serializeWithHeader(header);
         ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + body.remaining());
         socket.getOutputStream().write(frame.putInt(body.remaining()).put(body).array());
         if (request.acks() != 0) {

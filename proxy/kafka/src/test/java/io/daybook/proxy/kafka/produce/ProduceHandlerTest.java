@@ -14,6 +14,8 @@ import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.TxidMode;
@@ -21,13 +23,18 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -35,7 +42,10 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ProduceHandlerTest {
     private static final KafkaProxies PROXIES = KafkaProxies.shared();
@@ -140,7 +150,7 @@ final class ProduceHandlerTest {
     @Test
     void checksSequenceNumbersAndEpochs() throws IOException {
         DAYBOOK.create(topic);
-        assertFails(client.call(idempotent(1, 3, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(1, 3, 1)), Errors.NOT_ENOUGH_REPLICAS);
         client.send(idempotent(1, 0, 3));
         client.send(idempotent(1, 3, 2));
         client.send(idempotent(1, 3, 2));
@@ -153,6 +163,134 @@ final class ProduceHandlerTest {
         assertFails(client.call(idempotent(0, 5, 1)), Errors.INVALID_PRODUCER_EPOCH);
         assertThat(client.call(idempotent(1, 5, 1)).baseOffset()).isEqualTo(5);
         assertStored(DAYBOOK, 6);
+    }
+
+    @Test
+    void continuesUnknownProducerAtItsOldestBatch() throws IOException {
+        DAYBOOK.create(topic);
+        // The batch with number 10 is still at the previous leader.
+        assertFails(client.call(idempotent(0, 11, 1)), Errors.NOT_ENOUGH_REPLICAS);
+        assertFails(client.call(idempotent(0, 12, 1)), Errors.NOT_ENOUGH_REPLICAS);
+
+        for (int i = 10; i < 13; i++) {
+            client.send(idempotent(0, i, 1));
+        }
+        assertThat(List.of(client.receive(), client.receive(), client.receive()))
+                .extracting(PartitionProduceResponse::baseOffset)
+                .containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void continuesUnknownProducerOfOldClientWithoutRetry() throws IOException {
+        DAYBOOK.create(topic);
+        client.send(idempotent(0, 10, 1), (short) 7);
+
+        assertThat(client.receive().baseOffset()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(shorts = {7, 9})
+    void letsNoBatchOvertakeRefusedFirstBatch(short version) throws IOException {
+        DAYBOOK.create(topic);
+        for (int attempt = 0; attempt < 2; attempt++) {
+            client.send(idempotent(0, 0, 1).setAcks((short) 2), version);
+            client.send(idempotent(0, 1, 1), version);
+            assertFails(client.receive(), Errors.INVALID_REQUIRED_ACKS);
+            assertFails(client.receive(), Errors.NOT_ENOUGH_REPLICAS);
+        }
+
+        assertThat(client.call(idempotent(0, 0, 1)).baseOffset()).isZero();
+    }
+
+    @Test
+    @Tag("kafka")
+    void continuesStockProducerAfterTopicIsCreatedAgain() throws Exception {
+        DAYBOOK.create(topic);
+        try (var producer = PROXIES.producer(Map.of("batch.size", 200))) {
+            producer.send(new ProducerRecord<>(topic, "old")).get();
+            DAYBOOK.delete(topic);
+            DAYBOOK.create(topic);
+            List<Future<RecordMetadata>> results = IntStream.range(0, 200)
+                    .mapToObj(i -> producer.send(new ProducerRecord<>(topic, Integer.toString(i))))
+                    .toList();
+
+            assertThat(results.get(199).get().offset()).isEqualTo(199);
+        }
+        assertStored(DAYBOOK, 200);
+    }
+
+    @Test
+    void storesBatchThatFitsOnlyWhenCompressed() throws IOException {
+        DAYBOOK.create(topic, EVENT_TIMES);
+        SimpleRecord large = new SimpleRecord(new byte[1_800_000]);
+        MemoryRecords batch =
+                MemoryRecords.withIdempotentRecords(Compression.zstd().build(), 7, (short) 0, 0, large, large, large);
+
+        assertThat(client.call(request(topic, 0, batch)).baseOffset()).isZero();
+        assertThat(client.call(request(topic, 0, batch)).baseOffset()).isZero();
+        assertThat(client.call(idempotent(0, 3, 1)).baseOffset()).isEqualTo(3);
+        try (LogReader reader = DAYBOOK.openReader(topic)) {
+            for (int i = 0; i < 3; i++) {
+                assertThat(reader.next(Duration.ofMinutes(1)).content().value()).hasSize(1_800_000);
+            }
+        }
+    }
+
+    @Test
+    @Tag("kafka")
+    void storesBatchThatMustReserveMemoryBeforeItsConversion() throws IOException {
+        DAYBOOK.create(topic, EVENT_TIMES.withCodec(Codec.NONE));
+        SimpleRecord[] records = Collections.nCopies(60, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
+        client.send(request(topic, 0, MemoryRecords.withRecords(Compression.zstd().build(), records)));
+        client.send(plain(0, 1));
+
+        assertThat(client.receive().baseOffset()).isZero();
+        assertThat(client.receive().baseOffset()).isEqualTo(60);
+    }
+
+    private void createTopic(String config, String value) throws Exception {
+        try (var admin = PROXIES.admin()) {
+            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of(config, value)))).all().get();
+        }
+    }
+
+    @Test
+    @Tag("kafka")
+    void storesBatchUpToLargeMaxMessageBytes() throws Exception {
+        createTopic("max.message.bytes", "80000000");
+        SimpleRecord[] records = Collections.nCopies(20, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
+
+        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, records))).baseOffset()).isZero();
+        assertThat(client.call(plain(0, 1)).baseOffset()).isEqualTo(20);
+    }
+
+    @Test
+    void refusesRecordsWithoutKeyInCompactedTopic() throws Exception {
+        createTopic("cleanup.policy", "compact,delete");
+        SimpleRecord keyed = new SimpleRecord(new byte[0], new byte[1]);
+
+        PartitionProduceResponse refused = client.call(
+                request(topic, 0, MemoryRecords.withRecords(Compression.NONE, keyed, new SimpleRecord(new byte[1]))));
+
+        assertFails(refused, Errors.INVALID_RECORD);
+        assertThat(refused.recordErrors()).extracting(error -> error.batchIndex()).containsExactly(1);
+        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, keyed))).baseOffset()).isZero();
+    }
+
+    @Test
+    void dropsTimestampsAfterChangeToLogAppendTime() throws Exception {
+        DAYBOOK.create(topic, EVENT_TIMES);
+        try (var admin = PROXIES.admin()) {
+            var change = new AlterConfigOp(new ConfigEntry("message.timestamp.type", "LogAppendTime"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change))).all().get();
+        }
+
+        PartitionProduceResponse response = client.call(
+                request(topic, 0, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, "0".getBytes(UTF_8)))));
+
+        ReadRecord stored = assertStored(DAYBOOK, 1).get(0);
+        assertThat(response.logAppendTimeMs()).isEqualTo(stored.timestamp());
+        assertThat(stored.content().eventTime()).isEqualTo(LogRecord.NO_EVENT_TIME);
     }
 
     @Test

@@ -1,0 +1,61 @@
+package io.daybook.proxy.kafka.produce;
+
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.record.RecordFormat;
+import org.apache.kafka.common.record.internal.Records;
+
+/**
+ * What a topic requires of a batch. A batch must fit into {@code max.message.bytes} as it was sent, or be within the
+ * limits of a native append.
+ *
+ * @param config the configuration of the topic's streams
+ * @param maxMessageBytes the topic's {@code max.message.bytes}
+ * @param keysRequired whether every record must have a key
+ * @param keepsTimestamps whether the producer's timestamps are stored
+ */
+record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequired, boolean keepsTimestamps) {
+    /** The size up to which a compressed batch may expand. */
+    static final int EXPANDED_BYTES_MAX = 64 << 20;
+
+    static BatchRules of(Topic topic) {
+        long limit = topic.maxMessageBytes();
+        // Kafka's default is 1 MiB plus the offset and length that precede a batch.
+        boolean isDefault = limit == StreamConfig.DEFAULT.recordSizeMax().bytes();
+        return new BatchRules(
+                topic.config(), isDefault ? limit + Records.LOG_OVERHEAD : limit, topic.compacted(), !topic.logAppendTime());
+    }
+
+    /** Returns the limit on the decompressed size of a batch that was sent with {@code sentBytes}. */
+    int plainBytesMax(int sentBytes) {
+        return sentBytes <= maxMessageBytes
+                ? Math.max(EXPANDED_BYTES_MAX, sentBytes)
+                : config.batchSizeMax().intBytes();
+    }
+
+    /** Returns whether a batch that was sent with {@code sentBytes} may contain a record of this size. */
+    boolean allowsRecord(int sentBytes, int recordBytes) {
+        return sentBytes <= maxMessageBytes || recordBytes <= config.recordSizeMax().bytes();
+    }
+
+    /** Returns how many bytes of encoded records fit into one batch of the stream. */
+    int partBytesMax() {
+        return config.batchSizeMax().intBytes() - RecordFormat.headerBytes(config.eventTimes()) - RecordFormat.FRAME_BYTES;
+    }
+
+    StreamException batchTooLarge(int sentBytes) {
+        String problem = sentBytes <= maxMessageBytes
+                ? "expands to more than the limit of %d bytes".formatted(plainBytesMax(sentBytes))
+                : "is over the topic's max.message.bytes of %d".formatted(maxMessageBytes);
+        return new StreamException.TooLarge(
+                "a batch of %d bytes %s; send smaller records, or lower batch.size if the batch has several records"
+                        .formatted(sentBytes, problem));
+    }
+
+    StreamException recordTooLarge(int recordBytes) {
+        return new StreamException.TooLarge(
+                "a record of %d bytes without compression is over the stream's limit of %d; send smaller records"
+                        .formatted(recordBytes, partBytesMax()));
+    }
+}

@@ -1,0 +1,122 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how a writer stores the batches of Kafka producers. */
+class RecordPartsTest {
+    private static final int COUNT = 420;
+    private static final List<LogRecord> RECORDS = IntStream.range(0, COUNT)
+            .mapToObj(i -> LogRecord.of(i + "x".repeat(2_000)))
+            .toList();
+    private static final LogRecord OTHER = LogRecord.of("other");
+
+    private final StreamWorld world = new StreamWorld(7);
+    private final Namespace namespace = world.process("a");
+
+    @BeforeEach
+    void create() {
+        StreamConfig small = StreamConfig.builder()
+                .recordSizeMax(DataSize.kibibytes(1))
+                .batchSizeMax(DataSize.kibibytes(65))
+                .segmentSizeMax(DataSize.kibibytes(64))
+                .build();
+        world.await(namespace.create("s", small));
+    }
+
+    private static CompletableFuture<AppendResult> append(StreamWriter writer, long first, int partSize, boolean mayStart) {
+        List<EncodedRecords> parts = new ArrayList<>();
+        for (int i = 0; i < COUNT; i += partSize) {
+            parts.add(EncodedRecords.encode(RECORDS.subList(i, Math.min(COUNT, i + partSize)), Codec.NONE));
+        }
+        return writer.append(
+                new RecordParts(parts, mayStart), AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
+    }
+
+    private StreamWriter takeOver() {
+        return world.await(namespace.openWriter("s", WriterOptions.takingOver()));
+    }
+
+    @Test
+    void givesPartsConsecutiveOffsets() {
+        StreamWriter writer = takeOver();
+        writer.append(OTHER);
+        CompletableFuture<AppendResult> original = append(writer, 0, 30, false);
+        writer.append(OTHER);
+
+        assertThat(world.await(append(writer, 0, 30, false))).isEqualTo(new AppendResult(1, COUNT, 0, true));
+        assertThat(original.join().firstOffset()).isEqualTo(1);
+        assertThat(world.readAll(namespace, "s")).hasSize(COUNT + 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 29})
+    void storesOnlyTheRestAfterCrash(int partSizeOfRetry) {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        append(first, 0, 2, false);
+        world.sim.runUntil(() -> first.committedTail() > 0, Duration.ofMinutes(1));
+        world.sim.node("b").kill();
+        StreamWriter next = takeOver();
+        assertThat(world.await(next.append(OTHER)).firstOffset()).isBetween(1L, COUNT - 1L);
+
+        assertThat(world.await(append(next, 0, partSizeOfRetry, false)).firstOffset()).isZero();
+        assertThat(world.await(append(next, 0, partSizeOfRetry, false))).isEqualTo(new AppendResult(0, COUNT, 0, true));
+        assertThat(world.readAll(namespace, "s"))
+                .extracting(record -> LogRecord.of(record.text()))
+                .filteredOn(record -> !record.equals(OTHER))
+                .isEqualTo(RECORDS);
+    }
+
+    @Test
+    void reportsUnknownOutcomeIfSomePartsAreStored() {
+        StreamWriter writer = takeOver();
+        CompletableFuture<AppendResult> result = append(writer, 0, 2, false);
+        world.sim.runUntil(() -> writer.committedTail() > 0, Duration.ofMinutes(1));
+        writer.abort();
+
+        assertThatThrownBy(() -> world.await(result))
+                .isInstanceOfSatisfying(
+                        StreamException.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(StreamException.Outcome.UNKNOWN));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, Integer.MAX_VALUE - 10})
+    void startsProducerAtAnyNumberAndAcknowledgesNoEarlierOne(int start) {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        assertThatThrownBy(() -> world.await(append(first, start, 30, false)))
+                .isInstanceOf(StreamException.UnknownProducer.class);
+        world.await(append(first, start, 30, true));
+        world.sim.node("b").kill();
+        StreamWriter next = takeOver();
+
+        assertThatThrownBy(() -> world.await(append(next, start - COUNT, 30, true)))
+                .isInstanceOf(StreamException.SequenceGap.class);
+        assertThat(world.await(append(next, start, 30, true)).duplicate()).isTrue();
+        assertThat(world.await(append(next, (start + COUNT) & Integer.MAX_VALUE, 30, false)).firstOffset())
+                .isEqualTo(COUNT);
+    }
+}
