@@ -17,6 +17,7 @@ import * as overview from "./overview.js";
 import * as repair from "./repair.js";
 import * as stream from "./stream.js";
 import * as streams from "./streams.js";
+import * as topic from "./topic.js";
 
 // Only a proxy serves the data pages.
 const DATA_PAGES = new Map(Object.entries({ streams, consumers }));
@@ -48,10 +49,12 @@ function target() {
   // The first overview event says whether this server is a proxy, which determines the pages.
   if (!state.overview) return { name: "", page: loading, path: [] };
   const [first, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decode);
-  const name = first || (state.overview.streams ? "streams" : "overview");
+  // Topics are listed among the streams.
+  const name = first === "topics" ? "streams" : first || (state.overview.streams ? "streams" : "overview");
   const path = rest.filter(Boolean);
   if (!DATA_PAGES.has(name)) return { name, path, page: CLUSTER_PAGES.get(name) ?? notFound };
-  return { name, path, page: !state.overview.streams ? needsProxy : name === "streams" && path.length > 0 ? stream : DATA_PAGES.get(name) };
+  const details = first === "topics" ? topic : stream;
+  return { name, path, page: !state.overview.streams ? needsProxy : name === "streams" && path.length > 0 ? details : DATA_PAGES.get(name) };
 }
 
 function decode(segment) {
@@ -76,7 +79,7 @@ function draw() {
   show(top, h("a.brand", { href: "#/" }, "Daybook"), navigation(name), h("div.session", null, connection(), hasToken() && h("button", { onclick: signOut }, "Forget token")));
   show(banner, !state.connected && state.overview ? outageBanner() : problems.length > 0 && name !== "overview" && problemBanner(problems));
   // The key prevents one page from inheriting the text that was typed into another.
-  show(main, h("div.page", { "data-key": `${name}/${path[0]}` }, page.view(state, path, changed)));
+  show(main, h("div.page", { "data-key": `${page === topic ? "topics" : name}/${path[0]}` }, page.view(state, path, changed)));
 }
 
 function navigation(name) {

@@ -1,11 +1,11 @@
-// The consumers of all streams, and those of one stream. A consumer is a cursor, or a Kafka consumer group's offset in one partition.
+// The consumers of all streams, and those of one stream or topic. A consumer is a cursor or a Kafka consumer group.
 
 import { request, streamPath } from "./api.js";
 import { confirmDeletion, field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, plural, span, time } from "./format.js";
 import { Listing, staleNotice } from "./listing.js";
-import { emptyState, lag, pageHeader, stateBadge, streamHref, streamLink, table } from "./parts.js";
+import { emptyState, lag, pageHeader, stateBadge, streamHref, streamLink, table, topicHref, topicLink } from "./parts.js";
 import { whenLoaded } from "./token.js";
 
 const NO_CONSUMERS = "No consumers yet. A consumer appears here when it opens a cursor or commits an offset.";
@@ -20,20 +20,50 @@ export const close = () => listing.close();
 
 export const view = () => [
   pageHeader("Consumers"),
-  h("p.quiet", null, "A consumer stores its committed offset in a cursor, or in a Kafka consumer group, which has one row for each partition. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
+  h("p.quiet", null, "A consumer stores its committed offset in a cursor, or in a Kafka consumer group, which has one row for each topic. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
   whenLoaded(listing.source, (page) => [staleNotice(page), groupsNotice(page), listing.toolbar("Filter by consumer or stream", page.matching), list(page.consumers)]),
 ];
 
 function list(consumers) {
   if (consumers.length === 0) return emptyState(listing.filter ? `No consumer or stream name contains “${listing.filter}”.` : NO_CONSUMERS);
-  return table(
+  return consumerTable(consumers, (heading, key, number) => listing.sortable(heading, key, number));
+}
+
+const consumerTable = (consumers, column) =>
+  table(
     "Consumers",
-    [listing.sortable("Consumer", "name"), listing.sortable("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, listing.sortable("Lag", "lag", true), listing.sortable("Last update", "updated", true)],
+    [column("Consumer", "name"), column("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, column("Lag", "lag", true), column("Last update", "updated", true)],
     consumers.map((each) => ({
       key: JSON.stringify([each.stream, each.kind, each.name]),
-      cells: [label(each), streamLink(each.stream, "consumers"), state(each), offsetLink(each), lag(each.lag), time(each.updated)],
+      cells: [label(each), (each.partitions ? topicLink : streamLink)(each.stream, "consumers"), state(each), each.partitions ? offsetsLink(each) : offsetLink(each), lag(each.lag), time(each.updated)],
     })),
   );
+
+const offsetsLink = ({ stream, name, partitions: { included, total } }) =>
+  h("a", { href: topicHref(stream, "consumers", name) }, `in ${included < total ? `${count(included)} of ` : ""}${plural(total, "partition")}`);
+
+/** Renders the groups of a topic with their total lag, and then the cursors of its partitions. */
+export const topicConsumers = (details) => [
+  groupsNotice(details),
+  details.consumers.length === 0 ? emptyState(NO_CONSUMERS) : consumerTable(details.consumers.toSorted((a, b) => isGroup(b) - isGroup(a)), (heading, key, number) => ({ title: heading, number })),
+];
+
+/** Renders the offset of one group in each partition of a topic. */
+export function groupOffsets(details, name) {
+  const total = details.consumers.find((each) => isGroup(each) && each.name === name);
+  if (!total) return [groupsNotice(details), emptyState(`The group “${name}” has no offset in this topic.`)];
+  return [
+    groupsNotice(details),
+    h("div.line", null, h("h2", null, name), state(total), h("span", null, "Total lag: ", lag(total.lag))),
+    table(
+      "Offsets",
+      ["Partition", "Committed offset", "Next offset", "Lag", "Last update"].map((heading) => ({ title: heading, number: true })),
+      details.partitions.map(({ partition, tail = "–", group }) => ({
+        key: String(partition),
+        cells: group ? [partition, offsetLink(group), tail, lag(group.lag), time(group.updated)] : [partition, "–", tail, "–", "–"],
+      })),
+    ),
+  ];
 }
 
 const isGroup = (consumer) => consumer.kind === "GROUP";

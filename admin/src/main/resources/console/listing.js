@@ -16,7 +16,7 @@ export class Listing {
 
   constructor(path, sort) {
     this.#path = path;
-    this.#query = { filter: "", sort, skip: 0, limit: PAGE_SIZE };
+    this.#query = { by: "topic", filter: "", sort, skip: 0, limit: PAGE_SIZE };
   }
 
   get filter() {

@@ -64,6 +64,10 @@ export const streamHref = (name, ...rest) => `#/streams/${[name, ...rest].map(en
 
 export const streamLink = (name, ...rest) => h("a.name", { href: streamHref(name, ...rest) }, name);
 
+export const topicHref = (name, ...rest) => `#/topics/${[name, ...rest].map(encodeURIComponent).join("/")}`;
+
+export const topicLink = (name, ...rest) => h("a.name", { href: topicHref(name, ...rest) }, name);
+
 /** Returns the console of the first registered proxy that has an admin port, or undefined. */
 export function proxyConsole(nodes) {
   const proxy = nodes?.nodes?.find((node) => node.kind === "PROXY" && consoleUrl(node));

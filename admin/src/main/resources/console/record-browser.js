@@ -4,65 +4,45 @@
 // receive it, and with polling the browser can skip to the newest records instead of falling behind.
 
 import { exact, request, streamPath } from "./api.js";
+import { CHARACTERS_MAX, PAGE_SIZE, RecordPage, SEARCH_BATCH, SEARCH_RECORDS_MAX, delay, max, min } from "./record-page.js";
 
-const PAGE_SIZE = 50;
-// With a filter, each request reads more records, and a search ends after this many records or characters.
-const SEARCH_BATCH = 1000;
-const SEARCH_RECORDS_MAX = 20000n;
-const CHARACTERS_MAX = 32 << 20;
 // A tab that becomes hidden keeps one of the browser's few connections for at most this time.
 const LONG_POLL_MILLIS = 5000;
 const TAIL_DELAY_MILLIS = 500;
 const RETRY_DELAY_MILLIS = 2000;
 
-const delay = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
-const max = (a, b) => (a > b ? a : b);
-const min = (a, b) => (a < b ? a : b);
 const characters = (records) => records.reduce((sum, record) => sum + (record.value?.length ?? 0), 0);
 
-export class RecordBrowser {
+export class RecordBrowser extends RecordPage {
   stream;
-  /** The displayed records in ascending order. They are the matches among the offsets from start to before end. */
-  records = [];
+  /** The displayed records are the matches among the offsets from start to before end. */
   start = 0n;
   end = 0n;
   head = 0n;
-  filter = "";
-  live = false;
-  newestFirst = true;
-  busy = false;
-  /** The number of records that the live tail has skipped, and that the filter has therefore not seen. */
-  skipped = 0n;
-  failure;
-  /** The display options of each expanded record, by offset. */
-  expanded = new Map();
-
-  #changed;
-  #controller;
 
   /** Starts at the given offset, or with the live tail if the offset is undefined. */
   constructor(stream, offset, changed) {
+    super(changed);
     this.stream = stream;
-    this.#changed = changed;
     if (offset === undefined) this.follow();
     else this.seekOffset(offset);
   }
 
-  /** Cancels the running search or pauses the live tail. The displayed records stay. */
-  stop() {
-    this.#controller?.abort();
-    this.live = false;
-    this.busy = false;
-    this.#changed();
+  get hasOlder() {
+    return this.start > this.head;
+  }
+
+  get searched() {
+    return this.end - this.start;
   }
 
   /** Shows the newest records, and then new records as they are appended. */
   async follow() {
-    const signal = this.#begin();
+    const signal = this.begin();
     Object.assign(this, { live: true, newestFirst: true, skipped: 0n });
     for (let started = false; !signal.aborted; ) {
       try {
-        if (!started) this.#show(await this.#searchBackward(undefined, signal), signal);
+        if (!started) this.show(await this.#searchBackward(undefined, signal), signal);
         else if (!document.hidden) await this.#readNewRecords(signal);
         started = true;
       } catch (failure) {
@@ -70,7 +50,7 @@ export class RecordBrowser {
         // After a truncation, start again at the newest records.
         if (failure.code === "OFFSET_TRUNCATED") started = false;
         else Object.assign(this, { failure, busy: false });
-        this.#changed();
+        this.changed();
         await delay(RETRY_DELAY_MILLIS);
       }
       await delay(TAIL_DELAY_MILLIS);
@@ -80,7 +60,7 @@ export class RecordBrowser {
   async #readNewRecords(signal) {
     // Without a wait, the end of an outage is noticed immediately.
     const page = await this.#read({ from: this.end, limit: SEARCH_BATCH, wait: this.failure ? 0 : LONG_POLL_MILLIS }, signal);
-    const records = [...this.records, ...this.#matches(page.records)];
+    const records = [...this.records, ...this.matches(page.records)];
     let end = exact(page, "next");
     const behind = exact(page, "tail") - end;
     if (behind > SEARCH_BATCH) {
@@ -88,12 +68,12 @@ export class RecordBrowser {
       end += behind - BigInt(PAGE_SIZE);
     }
     const kept = records.slice(-PAGE_SIZE);
-    this.#show({ records: kept, start: kept.length < records.length ? exact(kept[0], "offset") : this.start, end }, signal);
+    this.show({ records: kept, start: kept.length < records.length ? exact(kept[0], "offset") : this.start, end }, signal);
     if (page.endOfStream) this.stop();
   }
 
   seekOffset(text) {
-    this.#load(false, (signal) => {
+    this.load(false, (signal) => {
       if (!/^[0-9]+$/.test(text)) throw new Error(`“${text}” is not an offset. An offset is a non-negative integer.`);
       return this.#searchForward({ from: text }, signal);
     });
@@ -101,63 +81,27 @@ export class RecordBrowser {
 
   /** Shows the records from the given time, in milliseconds since the epoch. */
   seekTime(millis) {
-    this.#load(false, (signal) => this.#searchForward({ since: new Date(millis).toISOString() }, signal));
+    this.load(false, (signal) => this.#searchForward({ since: new Date(millis).toISOString() }, signal));
   }
 
   oldest() {
-    this.#load(false, (signal) => this.#searchForward({ from: "head" }, signal));
+    this.load(false, (signal) => this.#searchForward({ from: "head" }, signal));
   }
 
   older() {
-    this.#load(this.newestFirst, (signal) => this.#searchBackward(this.start, signal));
+    this.load(this.newestFirst, (signal) => this.#searchBackward(this.start, signal));
   }
 
   newer() {
-    this.#load(this.newestFirst, (signal) => this.#searchForward({ from: this.end }, signal));
+    this.load(this.newestFirst, (signal) => this.#searchForward({ from: this.end }, signal));
   }
 
   /** Searches again from the top of the displayed page. */
   setFilter(text) {
     this.filter = text;
     if (this.live) this.follow();
-    else if (this.newestFirst) this.#load(true, (signal) => this.#searchBackward(this.end, signal));
-    else this.#load(false, (signal) => this.#searchForward({ from: this.start }, signal));
-  }
-
-  /** Expands or collapses a record. The live tail is paused, because it would move the record out of view. */
-  toggle(offset) {
-    if (this.live) this.stop();
-    if (!this.expanded.delete(offset)) this.expanded.set(offset, {});
-    this.#changed();
-  }
-
-  setDisplay(offset, options) {
-    Object.assign(this.expanded.get(offset), options);
-    this.#changed();
-  }
-
-  #begin() {
-    this.stop();
-    this.#controller = new AbortController();
-    this.busy = true;
-    this.expanded.clear();
-    return this.#controller.signal;
-  }
-
-  async #load(newestFirst, search) {
-    const signal = this.#begin();
-    try {
-      this.#show({ ...(await search(signal)), newestFirst, skipped: 0n }, signal);
-    } catch (failure) {
-      if (!signal.aborted) Object.assign(this, { failure, busy: false });
-      this.#changed();
-    }
-  }
-
-  #show(result, signal) {
-    signal.throwIfAborted();
-    Object.assign(this, result, { failure: undefined, busy: false });
-    this.#changed();
+    else if (this.newestFirst) this.load(true, (signal) => this.#searchBackward(this.end, signal));
+    else this.load(false, (signal) => this.#searchForward({ from: this.start }, signal));
   }
 
   #read(parameters, signal) {
@@ -169,13 +113,6 @@ export class RecordBrowser {
     return { head: exact(stream, "head"), tail: exact(stream, "tail") };
   }
 
-  /** Returns the records whose key, value or headers contain the filter, ignoring case. */
-  #matches(records) {
-    const wanted = this.filter.toLowerCase();
-    const texts = (record) => [record.key, record.text, ...(record.headers ?? []).flatMap((header) => [header.name, header.value])];
-    return wanted ? records.filter((record) => texts(record).some((text) => text?.toLowerCase().includes(wanted))) : records;
-  }
-
   async #searchForward(position, signal) {
     const { head } = await this.#bounds(signal);
     const limit = this.filter ? SEARCH_BATCH : PAGE_SIZE;
@@ -185,7 +122,7 @@ export class RecordBrowser {
     const start = page.records.length > 0 ? exact(page.records[0], "offset") : exact(page, "next");
     const records = [];
     for (let received = 0; ; ) {
-      records.push(...this.#matches(page.records));
+      records.push(...this.matches(page.records));
       received += characters(page.records);
       const end = exact(page, "next");
       if (records.length > PAGE_SIZE) return { records: records.slice(0, PAGE_SIZE), start, end: exact(records[PAGE_SIZE], "offset"), head };
@@ -208,7 +145,7 @@ export class RecordBrowser {
       const page = await this.#read({ from, limit: start - from, minOffset: start }, signal);
       received += characters(page.records);
       if (exact(page, "next") >= start) {
-        records = [...this.#matches(page.records), ...records];
+        records = [...this.matches(page.records), ...records];
         start = from;
         batch = min(batchMax, batch + 1n);
       } else if (page.records.length > 0) {

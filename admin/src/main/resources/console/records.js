@@ -1,21 +1,27 @@
-// The records tab of a stream: the controls of its RecordBrowser, the table of records, and the append dialog.
+// The records tab of a stream or topic: the controls of its browser, the table of records, and the append dialog.
 
 import { exact, request, streamPath } from "./api.js";
 import { field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { bytes, count, localTime } from "./format.js";
+import { bytes, count, localTime, plural } from "./format.js";
 import { emptyState, errorMessage, streamHref } from "./parts.js";
 import { byteLength, decode, formats, preview, valueView, whole } from "./values.js";
 
-const COLUMNS = ["Offset", "Time", "Key", "Value", "Size"];
 const TYPING_DELAY_MILLIS = 250;
 
 let typingTimer;
 
+const columns = (browser) => [...(browser.partitioned ? ["Partition"] : []), "Offset", "Time", "Key", "Value", "Size"];
+
+// Only the records of a topic have a partition and a stream of their own.
+const rowKey = (record) => `${record.partition === undefined ? "" : `${record.partition}/`}${exact(record, "offset")}`;
+const streamName = (browser, record) => record.stream ?? browser.stream.name;
+
 export const recordsTab = (browser) => [
   controls(browser),
-  h("div.toolbar", null, h("p.quiet.position", null, position(browser)), paging(browser)),
+  h("div.toolbar", null, h("p.quiet.position", null, browser.partitioned ? topicPosition(browser) : position(browser)), paging(browser)),
   browser.failure && errorMessage(browser.failure),
+  browser.omitted?.size > 0 && omittedNotice(browser.omitted),
   browser.records.length > 0 ? recordTable(browser) : !browser.failure && emptyState(noRecords(browser)),
 ];
 
@@ -36,7 +42,7 @@ function controls(browser) {
     null,
     browser.live ? h("button.live", { onclick: () => browser.stop() }, "Pause") : h("button", { onclick: () => browser.follow() }, "Live tail"),
     h("button", { onclick: () => browser.oldest() }, "Oldest"),
-    seekForm("Offset", { placeholder: "Offset", inputmode: "numeric", pattern: "[0-9]+", size: 10, autocomplete: "off" }, (text) => browser.seekOffset(text)),
+    !browser.partitioned && seekForm("Offset", { placeholder: "Offset", inputmode: "numeric", pattern: "[0-9]+", size: 10, autocomplete: "off" }, (text) => browser.seekOffset(text)),
     seekForm("Time", { type: "datetime-local", step: 1 }, (text) => browser.seekTime(new Date(text).getTime())),
     h("input.filter", { type: "search", "aria-label": "Filter records", placeholder: "Filter by key, value or header", oninput: onFilter, autocomplete: "off", spellcheck: "false" }),
   );
@@ -49,12 +55,23 @@ function position({ busy, live, filter, records, start, end, skipped, newestFirs
   return `${live ? "Live. " : ""}${shown}${skipped > 0n ? `Skipped ${count(skipped)} records to keep up with the stream.` : ""}`;
 }
 
-const paging = (browser) =>
-  h("div.line", null, h("button", { disabled: browser.start <= browser.head, onclick: () => browser.older() }, "Older"), h("button", { disabled: browser.live, onclick: () => browser.newer() }, "Newer"));
+function topicPosition({ busy, live, filter, records, searched, newestFirst }) {
+  if (busy) return "Reading…";
+  const shown = filter ? `${count(records.length)} matching in ${plural(searched, "record")}.` : `Showing ${plural(searched, "record")} across partitions, ${newestFirst ? "newest" : "oldest"} first.`;
+  return `${live ? "Live. " : ""}${searched > 0 ? shown : ""}`;
+}
 
-function noRecords({ busy, live, filter, start, end }) {
+function omittedNotice(omitted) {
+  const first = Math.min(...omitted.keys());
+  return errorMessage({ message: `Records of ${plural(omitted.size, "partition")} may be missing. Partition ${first}: ${omitted.get(first)}` });
+}
+
+const paging = (browser) =>
+  h("div.line", null, h("button", { disabled: !browser.hasOlder, onclick: () => browser.older() }, "Older"), h("button", { disabled: browser.live, onclick: () => browser.newer() }, "Newer"));
+
+function noRecords({ busy, live, filter, searched }) {
   if (busy) return "Loading…";
-  if (filter && end > start) return `No record in this range contains “${filter}”. Use Older or Newer to continue the search.`;
+  if (filter && searched > 0) return `No record in this range contains “${filter}”. Use Older or Newer to continue the search.`;
   return live ? "No records yet. New records appear here as they are appended." : "There are no records at or after this position.";
 }
 
@@ -63,7 +80,7 @@ function recordTable(browser) {
   return h(
     "table.records",
     { "data-key": "records", "aria-label": "Records", "aria-busy": String(browser.busy) },
-    h("thead", null, h("tr", null, COLUMNS.map((name) => h(name === "Size" ? "th.number" : "th", { scope: "col" }, name)))),
+    h("thead", null, h("tr", null, columns(browser).map((name) => h(name === "Size" ? "th.number" : "th", { scope: "col", "data-title": name }, name)))),
     h("tbody", null, records.map((record) => rows(browser, record))),
   );
 }
@@ -72,10 +89,13 @@ const hasKey = (record) => record.key !== undefined || record.keyBase64 !== unde
 
 function rows(browser, record) {
   const offset = exact(record, "offset");
-  const display = browser.expanded.get(offset);
+  const key = rowKey(record);
+  const titles = columns(browser);
+  const display = browser.expanded.get(key);
   // The button's click also reaches the row. A click that ends a text selection does not toggle the row.
-  const onClick = (event) => (event.target.matches("button") || getSelection().isCollapsed) && browser.toggle(offset);
+  const onClick = (event) => (event.target.matches("button") || getSelection().isCollapsed) && browser.toggle(key);
   const cells = [
+    ...(browser.partitioned ? [record.partition] : []),
     h("button.expand", { "aria-expanded": String(Boolean(display)) }, String(offset)),
     h("time", { datetime: new Date(record.timestamp).toISOString() }, localTime(record.timestamp)),
     h("code.key", null, hasKey(record) && preview(record.key, record.keyBase64)),
@@ -83,14 +103,14 @@ function rows(browser, record) {
     record.value === null ? "–" : bytes(byteLength(record.value)),
   ];
   return [
-    h("tr.record", { "data-key": String(offset), onclick: (event) => void onClick(event) }, cells.map((cell, i) => h(COLUMNS[i] === "Size" ? "td.number" : "td", { "data-title": COLUMNS[i] }, h("div", null, cell)))),
-    display && h("tr.details", { "data-key": `${offset} details` }, h("td", { colspan: COLUMNS.length }, h("div.panes", null, valuePane(browser, record, display), metadataPane(browser, record)))),
+    h("tr.record", { "data-key": key, onclick: (event) => void onClick(event) }, cells.map((cell, i) => h(titles[i] === "Size" ? "td.number" : "td", { "data-title": titles[i] }, h("div", null, cell)))),
+    display && h("tr.details", { "data-key": `${key} details` }, h("td", { colspan: titles.length }, h("div.panes", null, valuePane(browser, record, display), metadataPane(browser, record)))),
   ];
 }
 
 function valuePane(browser, record, { format, showAll = false }) {
   if (record.value === null) return h("p", null, "This record is a tombstone: it has no value.");
-  const offset = exact(record, "offset");
+  const key = rowKey(record);
   const selected = format ?? formats(record)[0];
   const view = valueView(record, selected, showAll);
   // Comparing a large value with the page on every redraw would be slow, so the content is replaced only on a change.
@@ -104,11 +124,11 @@ function valuePane(browser, record, { format, showAll = false }) {
     h(
       "div.toolbar",
       null,
-      h("div.group", { role: "group", "aria-label": "Format" }, formats(record).map((each) => h("button", { "aria-pressed": String(each === selected), onclick: () => browser.setDisplay(offset, { format: each }) }, each))),
-      h("button", { onclick: () => download(browser.stream, record) }, "Download"),
+      h("div.group", { role: "group", "aria-label": "Format" }, formats(record).map((each) => h("button", { "aria-pressed": String(each === selected), onclick: () => browser.setDisplay(key, { format: each }) }, each))),
+      h("button", { onclick: () => download(streamName(browser, record), record) }, "Download"),
     ),
     h(selected === "Hex" ? "pre" : "pre.wrapped", { tabindex: 0, paint }),
-    view.cut && h("p.line", null, h("span.quiet", null, `This is the start of ${bytes(byteLength(record.value))}.`), h("button", { onclick: () => browser.setDisplay(offset, { showAll: true }) }, "Show all")),
+    view.cut && h("p.line", null, h("span.quiet", null, `This is the start of ${bytes(byteLength(record.value))}.`), h("button", { onclick: () => browser.setDisplay(key, { showAll: true }) }, "Show all")),
   );
 }
 
@@ -124,7 +144,7 @@ function metadataPane(browser, record) {
     h(
       "dl.pairs",
       null,
-      entry("Offset", h("a", { href: streamHref(browser.stream.name, "records", offset), title: "Link to this record" }, String(offset))),
+      entry("Offset", h("a", { href: streamHref(streamName(browser, record), "records", offset), title: "Link to this record" }, String(offset))),
       entry("Time (UTC)", new Date(record.timestamp).toISOString()),
       record.eventTime !== undefined && entry("Event time (UTC)", eventTime(record)),
       record.txid !== undefined && entry("Transaction id", String(exact(record, "txid"))),
@@ -138,9 +158,9 @@ function metadataPane(browser, record) {
 }
 
 /** Saves the value unchanged. The media type prevents the browser from displaying it as a page. */
-function download(stream, record) {
+function download(name, record) {
   const url = URL.createObjectURL(new Blob([decode(record.value)], { type: "application/octet-stream" }));
-  h("a", { href: url, download: `${stream.name}-${exact(record, "offset")}.bin` }).click();
+  h("a", { href: url, download: `${name}-${exact(record, "offset")}.bin` }).click();
   URL.revokeObjectURL(url);
 }
 

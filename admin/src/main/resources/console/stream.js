@@ -5,7 +5,7 @@ import { chart, charts } from "./charts.js";
 import { consumersTab } from "./consumers.js";
 import { h } from "./dom.js";
 import { bytes, capitalize, count, plural, rate } from "./format.js";
-import { emptyState, errorMessage, figures, ledgerLink, pageHeader, stateBadge, streamHref, table } from "./parts.js";
+import { emptyState, errorMessage, figures, ledgerLink, pageHeader, stateBadge, streamHref, table, topicHref } from "./parts.js";
 import { RecordBrowser } from "./record-browser.js";
 import { appendRecord, recordsTab } from "./records.js";
 import { settingsTab } from "./settings.js";
@@ -60,8 +60,8 @@ export function view() {
   const stream = source.data?.stream;
   return [
     pageHeader(name, {
-      parent: ["#/streams", "Streams"],
-      badge: stream?.sealed && h("span.word", null, "sealed"),
+      parent: stream?.topic ? [topicHref(stream.topic, "partitions"), `Topic ${stream.topic}`] : ["#/streams", "Streams"],
+      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.sealed && h("span.word", null, "sealed")],
       actions: stream && !stream.sealed && h("button", { onclick: () => appendRecord(stream, onAppended) }, "Append record"),
     }),
     whenLoaded(source, (data) => [

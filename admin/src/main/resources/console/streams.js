@@ -1,9 +1,9 @@
-// The list of streams, which is the start page of a proxy's console.
+// The list of streams, which is the start page of a proxy's console. The partitions of a topic share one row.
 
 import { h } from "./dom.js";
 import { bytes, count, exactSpan, plural, rate } from "./format.js";
 import { Listing, staleNotice } from "./listing.js";
-import { emptyState, figures, lag, pageHeader, streamLink, table } from "./parts.js";
+import { emptyState, figures, lag, pageHeader, streamLink, table, topicLink } from "./parts.js";
 import { createStream } from "./settings.js";
 import { whenLoaded } from "./token.js";
 
@@ -17,12 +17,12 @@ export const close = () => listing.close();
 
 export const view = () => [
   pageHeader("Streams", { actions: listing.source.data && h("button.primary", { onclick: createStream }, "Create stream") }),
-  whenLoaded(listing.source, (page) => [staleNotice(page), summary(page.totals), listing.toolbar("Filter by name", page.matching), list(page)]),
+  whenLoaded(listing.source, (page) => [staleNotice(page), summary(page), listing.toolbar("Filter by name", page.matching), list(page)]),
 ];
 
-const summary = (totals) =>
+const summary = ({ totals, streams }) =>
   figures(
-    ["Streams", count(totals.streams), totals.measured < totals.streams && `${count(totals.measured)} measured so far`],
+    ["Streams", count(totals.streams), totals.measured < totals.streams ? `${count(totals.measured)} measured so far` : streams.some((row) => row.partitions) && "including all partitions"],
     ["Size", bytes(totals.bytes), "of one replica"],
     ["Append rate", rate(totals.recordsPerSecond), "records per second"],
     ["Consumer lag", count(totals.lag), `unread records of ${plural(totals.consumers, "consumer")}`],
@@ -43,8 +43,18 @@ function list({ streams }) {
   return table("Streams", columns, streams.map((stream) => ({ key: stream.name, cells: cells(stream) })));
 }
 
-function cells({ name, status, recordsPerSecond, problem }) {
-  const label = [streamLink(name), status?.sealed && [" ", h("span.word", null, "sealed")], problem && [" ", h("span.word.warning", { title: problem }, "unavailable")]];
+/** Renders the badges that follow the name of a stream or topic. */
+export const badges = ({ status, problem, partitions }) =>
+  [
+    partitions && h("span.word", null, plural(partitions.total, "partition")),
+    partitions && partitions.included < partitions.total && h("span.word.warning", null, `${count(partitions.included)} measured so far`),
+    status?.sealed && h("span.word", null, "sealed"),
+    problem && h("span.word.warning", { title: problem }, "unavailable"),
+  ].filter(Boolean).map((badge) => [" ", badge]);
+
+function cells(row) {
+  const { name, status, recordsPerSecond, partitions } = row;
+  const label = [partitions ? topicLink(name) : streamLink(name), badges(row)];
   if (!status) return [label, ...Array(7).fill("–")];
   return [label, count(status.records), bytes(status.bytes), rate(recordsPerSecond), retention(status), status.replication, count(status.consumers), status.consumers > 0 ? lag(status.lag) : "–"];
 }

@@ -18,6 +18,7 @@ import io.daybook.cli.ledger.LedgerCommand;
 import io.daybook.cli.output.StandardOutput;
 import io.daybook.cli.proxy.ProxyCommand;
 import io.daybook.cli.stream.StreamCommand;
+import io.daybook.cli.stream.TopicCommand;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ProgramInfo;
@@ -50,6 +51,7 @@ public final class Main extends CommandGroup {
             PackageCommand.class,
             DevCommand.class,
             StreamCommand.class,
+            TopicCommand.class,
             GroupCommand.class,
             LedgerCommand.class,
             BookieCommand.class,

@@ -47,6 +47,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -83,6 +87,10 @@ class ConsoleTest {
             new Page("streams/orders/charts", "figure:last-child canvas"),
             new Page("streams/orders/segments", "table[aria-label=Segments]"),
             new Page("streams/orders/settings", "table[aria-label=Settings]"),
+            new Page("topics/sales/records", ".record"),
+            new Page("topics/sales/partitions", "table[aria-label=Partitions]"),
+            new Page("topics/sales/consumers", "table[aria-label=Consumers]"),
+            new Page("topics/sales/consumers/shipping", "table[aria-label=Offsets]"),
             new Page("consumers", "table[aria-label=Consumers]"),
             new Page("overview", "figure:last-child canvas"),
             new Page("nodes", "table[aria-label=Proxies]"),
@@ -100,6 +108,7 @@ class ConsoleTest {
     private static ChromeDriver browser;
     private static WebDriverWait browserWait;
     private static BlockingWebClient streams;
+    private static Admin kafka;
     private static String endpoints;
     // The URL that the dev command prints, and the admin token of that proxy.
     private static String console;
@@ -117,7 +126,9 @@ class ConsoleTest {
                 log,
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
                 DaybookProcess.devOnFreePorts("--data", data.toString()));
-        streams = BlockingWebClient.of("http://" + find("http=(\\S+)", dev.awaitReady()) + "/v1/streams");
+        String ready = dev.awaitReady();
+        kafka = Admin.create(Map.<String, Object>of("bootstrap.servers", find("kafka=(\\S+)", ready)));
+        streams = BlockingWebClient.of("http://" + find("http=(\\S+)", ready) + "/v1/streams");
         Awaiting.until("dev prints the console", () -> Files.readString(log).contains("the console is at"));
         console = find("the console is at (\\S+)", Files.readString(log));
         token = Files.readString(Path.of(find("admin token: (.+)\\)", Files.readString(log))))
@@ -127,12 +138,31 @@ class ConsoleTest {
         send(HttpMethod.PUT, "orders", "", Map.of("retentionAge", "7d"));
         append("orders", IntStream.range(0, 120).mapToObj(i -> "order " + i).toArray(String[]::new));
         send(HttpMethod.PUT, "orders", "/cursors/billing", Map.of("offset", 100));
+
+        createTopic("sales", 12);
+        for (int batch = 0; batch < 6; batch++) {
+            append(List.of("sales/10", "sales", "sales/2").get(batch % 3), sales(batch * 20, batch * 20 + 19));
+            // Records of the same millisecond would be ordered by partition.
+            Instant later = Instant.now().plusMillis(2);
+            Awaiting.until("the clock advances", () -> Instant.now().isAfter(later));
+        }
+        send(HttpMethod.PUT, "sales/12", "", Map.of());
+        kafka.alterConsumerGroupOffsets(
+                        "shipping",
+                        Map.of(
+                                new TopicPartition("sales", 2), new OffsetAndMetadata(10),
+                                new TopicPartition("sales", 10), new OffsetAndMetadata(35)))
+                .all()
+                .get();
     }
 
     @AfterAll
     static void stop() throws Exception {
         if (browser != null) {
             browser.quit();
+        }
+        if (kafka != null) {
+            kafka.close();
         }
         if (dev != null) {
             dev.close();
@@ -392,6 +422,83 @@ class ConsoleTest {
             assertThat(browser.getPageSource()).doesNotContain("order 119");
             browser.get("about:blank");
         }
+    }
+
+    // ---- topics
+
+    @Test
+    void showsATopicAsOneRowWithItsPartitionsAndGroups() {
+        open("streams");
+        awaitTexts("tr[data-key^=sales] td:first-child", "sales 12 partitions", "sales/12");
+        awaitTexts("tr[data-key=sales] td:is([data-title=Records], :last-child)", "120", "35");
+
+        click(By.linkText("sales"));
+        click(By.linkText("Partitions"));
+        awaitTexts("td[data-title=Partition]", IntStream.range(0, 12).mapToObj(Integer::toString).toArray(String[]::new));
+        click(By.linkText("sales/10"));
+        click(By.linkText("Topic sales"));
+        click(By.cssSelector(".tabs a[href$='topics/sales/consumers']"));
+        awaitTexts("td[data-title=Lag]", "35");
+        click(By.linkText("in 2 of 12 partitions"));
+        awaitTexts("td[data-title=Lag] strong", "30", "5");
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void mergesPagesAndFiltersTheRecordsOfATopic() {
+        open("topics/sales");
+        awaitTexts(VALUES, sales(119, 70));
+        awaitTexts(".record:first-child td:is([data-title=Partition], [data-title=Offset])", "2", "39");
+        clickButton("Older");
+        awaitTexts(VALUES, sales(69, 20));
+        clickButton("Older");
+        awaitTexts(VALUES, sales(19, 0));
+        clickButton("Newer");
+        awaitTexts(VALUES, sales(69, 20));
+
+        browser.executeScript("const input = document.querySelector('[type=datetime-local]');"
+                + "input.value = '2020-01-01T00:00:00'; input.form.requestSubmit()");
+        awaitTexts(VALUES, sales(0, 49));
+        // Three records on this page have the offset 0.
+        await(".expand").click();
+        awaitTexts(".details pre", "sale 0");
+        await(".filter").sendKeys("SALE 107");
+        awaitTexts(VALUES, "sale 107");
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void followsATopicOf500PartitionsAndReadsOnlyThoseWithNewRecords() throws Exception {
+        createTopic("wide", 500);
+        try {
+            append("wide/499", "first");
+            open("topics/wide");
+            awaitTexts(VALUES, "first");
+            browser.executeScript("performance.clearResourceTimings()");
+
+            append("wide/7", "second");
+
+            awaitTexts(VALUES, "second", "first");
+            assertThat(list(browser.executeScript("return performance.getEntriesByType('resource')"
+                            + ".map((each) => each.name).filter((url) => url.includes('/records'))")))
+                    .singleElement()
+                    .asString()
+                    .contains("wide%2F7");
+        } finally {
+            browser.get("about:blank");
+            kafka.deleteTopics(List.of("wide")).all().get();
+        }
+    }
+
+    private static void createTopic(String name, int partitions) throws Exception {
+        kafka.createTopics(List.of(new NewTopic(name, partitions, (short) 1))).all().get();
+    }
+
+    /** Returns the values from {@code first} to {@code last}, in either direction. */
+    private static String[] sales(int first, int last) {
+        return IntStream.rangeClosed(0, Math.abs(last - first))
+                .mapToObj(i -> "sale " + (first < last ? first + i : first - i))
+                .toArray(String[]::new);
     }
 
     // ---- records

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import io.daybook.cli.input.LineReader;
 import io.daybook.cli.output.BufferedOutput;
 import io.daybook.cli.output.JsonOutput;
+import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.TextOrBase64;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -266,14 +268,44 @@ enum RecordEncoding {
 
     // ---- output
 
+    /** Returns the format that {@code --format} and {@code --output} select. Fails if they contradict each other. */
+    static RecordEncoding forOutput(@Nullable RecordEncoding format, OutputOptions output) {
+        if (output.json() && format != null && !format.isJson()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--format %s and --output json contradict each other; keep one"
+                            .formatted(format.name().toLowerCase(Locale.ROOT)));
+        }
+        return format != null ? format : output.json() ? JSON : TEXT;
+    }
+
+    /** Prints a record of a topic. Every format except {@link #RAW} includes its partition and its offset. */
+    void print(BufferedOutput out, int partition, ReadRecord record) {
+        if (isJson()) {
+            byte[] object = toJson(record);
+            out.bytes(("{\"partition\":" + partition).getBytes(StandardCharsets.UTF_8));
+            // The record's fields continue the object, so a comma replaces their opening brace.
+            object[0] = ',';
+            out.line(object);
+            return;
+        }
+        if (this != RAW) {
+            out.bytes((partition + "\t" + record.offset() + "\t").getBytes(StandardCharsets.UTF_8));
+        }
+        print(out, record);
+    }
+
     void print(BufferedOutput out, ReadRecord record) {
         switch (this) {
             case TEXT -> out.line(record.value());
             case RAW -> out.bytes(record.value());
             case BASE64 -> out.line(Base64.getEncoder().encodeToString(record.value()));
-            case NDJSON -> out.line(RecordJson.toBytes(record));
-            case JSON -> out.line(JsonOutput.toBytes(JsonRecord.of(record)));
+            case JSON, NDJSON -> out.line(toJson(record));
         }
+    }
+
+    private byte[] toJson(ReadRecord record) {
+        return this == NDJSON ? RecordJson.toBytes(record) : JsonOutput.toBytes(JsonRecord.of(record));
     }
 
     /**

@@ -220,7 +220,7 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "info",
-            description = "Prints a stream's offsets, settings, owner and segments.",
+            description = "Prints a stream's offsets, settings, owner and segments. For all partitions of a Kafka topic, use 'topic describe'.",
             footer = {"", "Example: daybook stream info orders"})
     static final class Info extends SingleStreamCommand {
         @Override
@@ -261,7 +261,7 @@ public final class StreamCommand extends CommandGroup {
                 // The namespace refuses too, but only after the confirmation, and not in a dry run.
                 throw new CommandFailure(
                         ExitCode.REFUSED,
-                        "cannot delete stream %s: it is partition %d of topic %s; delete the whole topic with a Kafka client, such as kafka-topics.sh"
+                        "cannot delete stream %s: it is partition %d of topic %s; delete the whole topic with a Kafka client, such as kafka-topics.sh ('daybook topic describe' shows its partitions)"
                                 .formatted(name(), topic.partition(), topic.name()));
             }
             String description = "stream %s (%d records)".formatted(name(), info.recordCount());

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream list}: lists the names of streams, or a summary of each. */
 @Command(
         name = "list",
-        description = "Lists the streams.",
+        description = "Lists the streams. Each partition of a Kafka topic is a stream; 'topic list' adds them up.",
         footer = {"", "Example: daybook stream list --prefix orders/ -o json", "         daybook stream ls -l"})
 final class StreamList extends StreamCommand.Base {
     private static final int PAGE_SIZE = 10_000;

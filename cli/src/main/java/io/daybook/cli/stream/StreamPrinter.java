@@ -15,7 +15,6 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -58,6 +57,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     private boolean takeOver;
 
     private final BufferedOutput out = new BufferedOutput(System.out);
+    private RecordEncoding encoding = RecordEncoding.TEXT;
     private @Nullable StartPosition start;
     private @Nullable LogStream stream;
     private @Nullable ConsumedCursor cursor;
@@ -77,21 +77,11 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     protected void check() {
         super.check();
         ReadPosition from = from();
-        if (last != null && from != null) {
-            throw new CommandFailure(ExitCode.USAGE, "--last and --from both set the start position; keep one");
-        }
-        if (last != null && last < 0) {
-            throw new CommandFailure(ExitCode.USAGE, "--last is %d; use 0 or more".formatted(last));
-        }
+        checkStart(from, last);
         if (takeOver && cursorName == null) {
             throw new CommandFailure(ExitCode.USAGE, "--take-over applies to a cursor; add --cursor NAME");
         }
-        if (output.json() && format != null && !format.isJson()) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "--format %s and --output json contradict each other; keep one"
-                            .formatted(format.name().toLowerCase(Locale.ROOT)));
-        }
+        encoding = RecordEncoding.forOutput(format, output);
         if (from != null) {
             to.checkNotBefore(from.start());
         }
@@ -99,6 +89,16 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
             to.checkNotInFuture();
         }
         start = from != null ? from.start() : last != null ? StartPosition.last(last) : null;
+    }
+
+    /** Validates the values of {@code --from} and {@code --last}. */
+    static void checkStart(@Nullable ReadPosition from, @Nullable Long last) {
+        if (last != null && from != null) {
+            throw new CommandFailure(ExitCode.USAGE, "--last and --from both set the start position; keep one");
+        }
+        if (last != null && last < 0) {
+            throw new CommandFailure(ExitCode.USAGE, "--last is %d; use 0 or more".formatted(last));
+        }
     }
 
     @Override
@@ -127,7 +127,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
         if (topic != null && topic.partition() == 0) {
             int last = topic.partitionCount() - 1;
             System.err.printf(
-                    "reading only partition 0 of topic %s; its further partitions are in %s%n",
+                    "reading only partition 0 of topic %1$s; its further partitions are in %2$s, and 'daybook topic read %1$s' reads all%n",
                     topic.name(),
                     last == 1 ? topic.name() + "/1" : "%1$s/1 to %1$s/%2$d".formatted(topic.name(), last));
         }
@@ -187,8 +187,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     }
 
     private void write(Records records) {
-        RecordEncoding chosen = format != null ? format : output.json() ? RecordEncoding.JSON : RecordEncoding.TEXT;
-        records.forEach(record -> chosen.print(out, record));
+        records.forEach(record -> encoding.print(out, record));
         out.flush();
     }
 

@@ -5,7 +5,6 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.time.SystemClock;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
-import io.daybook.cli.output.Progress;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.FailureCodes;
@@ -13,9 +12,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -27,11 +24,6 @@ import org.jspecify.annotations.Nullable;
  * name, and the command reports the failure and exits with its code. Not thread-safe.
  */
 final class StreamTable {
-    private static final int READS_IN_FLIGHT_MAX = 32;
-
-    /** A shorter listing shows no progress, because a finished bar would stand above every result. */
-    private static final int SILENT_STREAMS_MAX = 500;
-
     private static final List<String> SIZE_UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");
 
     /** A row in text output. */
@@ -61,23 +53,10 @@ final class StreamTable {
     /** Reads the summaries of the named streams. Omits streams that have been deleted or renamed meanwhile. */
     static StreamTable read(Namespace namespace, List<String> names) {
         StreamTable table = new StreamTable();
-        Deque<CompletableFuture<StreamSummary>> inFlight = new ArrayDeque<>();
-        int started = 0;
-        try (Progress progress = names.size() > SILENT_STREAMS_MAX
-                ? new Progress("listing", "streams", names.size(), SystemClock.INSTANCE)
-                : null) {
-            for (int done = 0; done < names.size(); done++) {
-                while (started < names.size() && inFlight.size() < READS_IN_FLIGHT_MAX) {
-                    inFlight.add(namespace
-                            .open(names.get(started++))
-                            .thenCompose(stream -> StreamSummary.of(stream, SystemClock.INSTANCE)));
-                }
-                table.add(names.get(done), inFlight.remove());
-                if (progress != null) {
-                    progress.reach(done + 1);
-                }
-            }
-        }
+        PipelinedReads.forEach(
+                names,
+                name -> namespace.open(name).thenCompose(stream -> StreamSummary.of(stream, SystemClock.INSTANCE)),
+                (name, reading) -> table.add(name, reading));
         return table;
     }
 

@@ -1,4 +1,4 @@
-/** The {@code daybook stream} commands. */
+/** The {@code daybook stream} commands, and the {@code daybook topic} commands, which combine several streams. */
 @NullMarked
 package io.daybook.cli.stream;
 

@@ -91,6 +91,15 @@ final class GroupLagTest {
     }
 
     @Test
+    void showsTheTotalLagWithTheTopic() {
+        String uri = cluster.uri().toString();
+        eventually(() -> assertThat(CommandOutcome.daybook("topic", "describe", "orders", "--metadata", uri).text())
+                .containsPattern("billing +0 +2 +4"));
+        assertThat(CommandOutcome.daybook("topic", "list", "--prefix", "orders", "-o", "json", "--metadata", uri).text())
+                .contains("\"records\":10,", "\"lag\":4,");
+    }
+
+    @Test
     void omitsTheOffsetsOfARecreatedTopic() throws Exception {
         createTopic("events", 1);
         commit("audit", "events", 0, 0);

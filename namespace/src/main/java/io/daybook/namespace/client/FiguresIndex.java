@@ -233,7 +233,8 @@ final class FiguresIndex implements MetadataCache.Listener {
                         info.tail(),
                         bytes == 0
                                 ? List.of()
-                                : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes))),
+                                : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes)),
+                        info.topic()),
                 List.copyOf(all));
     }
 

@@ -18,6 +18,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.Topics;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -28,8 +29,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The read-only paths below {@code /api/v2/} that only a proxy serves: streams and consumers with their lag, and the
- * history of the last hour. It does not authenticate requests.
+ * The read-only paths below {@code /api/v2/} that only a proxy serves: streams, topics and consumers with their lag,
+ * and the history of the last hour. It does not authenticate requests.
  *
  * <p>Thread safety: may be called from any thread. Its state is confined to its own loop, so that sorting thousands of
  * streams does not delay appends.
@@ -37,6 +38,9 @@ import java.util.stream.Stream;
 public final class ConsoleApi implements HttpService, AutoCloseable {
     /** The path of the list of streams. The details of a stream are below it. */
     public static final String STREAMS_PATH = "/api/v2/streams";
+
+    /** The path below which the details of each topic are. */
+    public static final String TOPICS_PATH = "/api/v2/topics";
 
     /** The path of the list of consumers. */
     public static final String CONSUMERS_PATH = "/api/v2/consumers";
@@ -98,6 +102,11 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
         if (path.startsWith(STREAMS_PATH + "/")) {
             StreamId id = StreamId.parse(path.substring(STREAMS_PATH.length() + 1));
             return respond(parameters, List.of(), () -> pages.details(id));
+        }
+        if (path.startsWith(TOPICS_PATH + "/")) {
+            String name = path.substring(TOPICS_PATH.length() + 1);
+            Check.argument(Topics.isValidName(name), "'%s' is not a topic name; /api/v2/streams lists all streams", name);
+            return respond(parameters, List.of("group"), () -> pages.topic(name, parameters.get("group")));
         }
         return switch (path) {
             case STREAMS_PATH -> respond(parameters, STREAM_PARAMETERS, () -> pages.streams(parameters));

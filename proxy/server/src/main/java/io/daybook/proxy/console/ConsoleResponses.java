@@ -20,7 +20,25 @@ final class ConsoleResponses {
             String name,
             @Nullable StreamStatus status,
             @Nullable Double recordsPerSecond,
-            @Nullable String problem) {}
+            @Nullable String problem,
+            @Nullable PartitionCounts partitions) {}
+
+    /** Marks a row as the sum over the {@code included} partitions of a topic that has {@code total} of them. */
+    record PartitionCounts(int total, int included) {}
+
+    record TopicDetails(
+            StreamRow topic,
+            List<PartitionRow> partitions,
+            List<ConsumerRow> consumers,
+            @Nullable String groupsProblem) {}
+
+    /** A partition. Its offsets are null until it has been read; {@code group} is the offset of the requested group. */
+    record PartitionRow(
+            int partition,
+            StreamRow stream,
+            @Nullable String head,
+            @Nullable String tail,
+            @Nullable ConsumerRow group) {}
 
     /** The state of a stream at {@code time}. {@code lag} is the largest lag of its consumers. */
     record StreamStatus(
@@ -49,7 +67,10 @@ final class ConsoleResponses {
             List<ConsumerRow> consumers,
             @Nullable String groupsProblem) {}
 
-    /** A cursor, or the offset of a Kafka consumer group in one stream. Only a group has {@code members}. */
+    /**
+     * A cursor, or a Kafka consumer group in one stream or topic. Only a group has {@code members}. Its total in a topic
+     * has {@code partitions} instead of {@code offset}.
+     */
     record ConsumerRow(
             String stream,
             String name,
@@ -57,14 +78,15 @@ final class ConsoleResponses {
             String state,
             @Nullable String holder,
             @Nullable Integer members,
-            String offset,
+            @Nullable String offset,
             long lag,
             long truncated,
             long updated,
-            @Nullable Long oldestUnread) {
+            @Nullable Long oldestUnread,
+            @Nullable PartitionCounts partitions) {
 
         ConsumerRow withOldestUnread(long millis) {
-            return new ConsumerRow(stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis);
+            return new ConsumerRow(stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis, partitions);
         }
     }
 

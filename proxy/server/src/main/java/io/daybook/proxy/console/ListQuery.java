@@ -16,9 +16,10 @@ import java.util.TreeSet;
  * @param order the order of the rows
  * @param skip the number of rows before the page
  * @param limit the maximum number of rows in the page
+ * @param byTopic whether the partitions of a topic share one row
  */
-record ListQuery<T>(String filter, Comparator<T> order, int skip, int limit) {
-    static final List<String> PARAMETERS = List.of("filter", "sort", "skip", "limit");
+record ListQuery<T>(String filter, Comparator<T> order, int skip, int limit, boolean byTopic) {
+    static final List<String> PARAMETERS = List.of("filter", "sort", "skip", "limit", "by");
 
     private static final int LIMIT_DEFAULT = 50;
     private static final int LIMIT_MAX = 200;
@@ -37,11 +38,14 @@ record ListQuery<T>(String filter, Comparator<T> order, int skip, int limit) {
             throw new IllegalArgumentException("sort is '%s', but must be one of %s, with '-' for descending order"
                     .formatted(sort, new TreeSet<>(columns.keySet())));
         }
+        String by = parameters.get("by", "stream");
+        Check.argument(by.equals("stream") || by.equals("topic"), "by is '%s', but must be stream or topic", by);
         return new ListQuery<>(
                 parameters.get("filter", "").toLowerCase(Locale.ROOT),
                 descending ? order.reversed() : order,
                 integer(parameters, "skip", 0, 0, Integer.MAX_VALUE),
-                integer(parameters, "limit", LIMIT_DEFAULT, 1, LIMIT_MAX));
+                integer(parameters, "limit", LIMIT_DEFAULT, 1, LIMIT_MAX),
+                by.equals("topic"));
     }
 
     private static int integer(QueryParams parameters, String name, int defaultValue, int min, int max) {
@@ -54,6 +58,12 @@ record ListQuery<T>(String filter, Comparator<T> order, int skip, int limit) {
 
     boolean matches(String name) {
         return name.toLowerCase(Locale.ROOT).contains(filter);
+    }
+
+    /** A partition matches only by its whole name. Otherwise, a search for a digit would find almost every topic. */
+    boolean matches(TrackedTopic topic) {
+        return matches(topic.first().name())
+                || topic.partitions().stream().anyMatch(partition -> partition.name().equalsIgnoreCase(filter));
     }
 
     /** Sorts the rows and returns the requested page. Rows that compare equal keep their order. */

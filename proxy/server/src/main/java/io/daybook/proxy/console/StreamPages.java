@@ -5,6 +5,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.Topics;
 import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerList;
@@ -13,6 +14,8 @@ import io.daybook.proxy.console.ConsoleResponses.StreamDetails;
 import io.daybook.proxy.console.ConsoleResponses.StreamList;
 import io.daybook.proxy.console.ConsoleResponses.StreamRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamStatus;
+import io.daybook.proxy.console.ConsoleResponses.StreamTotals;
+import io.daybook.proxy.console.ConsoleResponses.TopicDetails;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamId;
 import java.time.Duration;
@@ -24,15 +27,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the lists of streams and consumers, and the details of one stream. A list is sorted by the last known values,
- * and only the streams of the requested page are read again. Confined to its loop.
+ * Builds the lists of streams and consumers, and the details of one stream or topic. A list is sorted by the last known
+ * values, and only the streams of the requested page are read again. Confined to its loop.
  */
 final class StreamPages {
     private static final Logger LOG = LoggerFactory.getLogger(StreamPages.class);
@@ -59,11 +67,13 @@ final class StreamPages {
 
     private final Namespace namespace;
     private final StreamTracker tracker;
+    private final TopicGrouping grouping;
     private final Loop loop;
 
     StreamPages(Namespace namespace, StreamTracker tracker, Loop loop) {
         this.namespace = namespace;
         this.tracker = tracker;
+        this.grouping = new TopicGrouping(tracker);
         this.loop = loop;
     }
 
@@ -73,17 +83,23 @@ final class StreamPages {
 
     Promise<StreamList> streams(QueryParams parameters) {
         ListQuery<StreamRow> query = ListQuery.parse(parameters, STREAM_COLUMNS);
-        Predicate<StreamRow> selected = withIds(parameters).and(row -> query.matches(row.name()));
-        return updateNames()
-                .thenCompose(current -> refresh(
-                                current,
-                                query.page(streamRows(selected)).stream()
-                                        .map(StreamRow::name)
-                                        .toList())
-                        .thenApply(refreshed -> {
-                            List<StreamRow> rows = streamRows(selected);
-                            return new StreamList(current, tracker.totals(), rows.size(), query.page(rows));
-                        }));
+        Predicate<StreamRow> hasId = withIds(parameters);
+        Supplier<List<StreamRow>> selected = () -> sources(query).stream()
+                .filter(query::matches)
+                .filter(topic -> topic.partitions().stream().map(TrackedStream::row).anyMatch(hasId))
+                .map(TrackedTopic::row)
+                .toList();
+        return refreshPage(query, selected, StreamRow::name).thenApply(current -> {
+            List<StreamRow> rows = selected.get();
+            return new StreamList(current, totals(query), rows.size(), query.page(rows));
+        });
+    }
+
+    /** In a list by topic, a group counts as one consumer of each topic. */
+    private StreamTotals totals(ListQuery<?> query) {
+        int consumers = sources(query).stream().mapToInt(topic -> topic.consumers().size()).sum();
+        StreamTotals all = tracker.totals();
+        return new StreamTotals(all.streams(), all.measured(), all.bytes(), all.recordsPerSecond(), consumers, all.lag());
     }
 
     private static Predicate<StreamRow> withIds(QueryParams parameters) {
@@ -97,32 +113,58 @@ final class StreamPages {
         return row -> row.status() != null && ids.contains(row.status().id());
     }
 
-    private List<StreamRow> streamRows(Predicate<StreamRow> selected) {
-        return tracker.streams().stream()
-                .map(TrackedStream::row)
-                .filter(selected)
-                .toList();
+    /** Returns the streams, grouped as the query requests. */
+    private List<TrackedTopic> sources(ListQuery<?> query) {
+        return query.byTopic()
+                ? grouping.all()
+                : tracker.streams().stream().map(stream -> new TrackedTopic(List.of(stream))).toList();
     }
 
     Promise<ConsumerList> consumers(QueryParams parameters) {
         ListQuery<ConsumerRow> query = ListQuery.parse(parameters, CONSUMER_COLUMNS);
-        return updateNames()
-                .thenCompose(current -> refresh(
-                                current,
-                                query.page(consumerRows(query)).stream()
-                                        .map(ConsumerRow::stream)
-                                        .distinct()
-                                        .toList())
-                        .thenApply(refreshed -> {
-                            List<ConsumerRow> rows = consumerRows(query);
-                            return new ConsumerList(current, rows.size(), query.page(rows), tracker.groupsProblem());
-                        }));
+        return refreshPage(query, () -> consumerRows(query), ConsumerRow::stream).thenApply(current -> {
+            List<ConsumerRow> rows = consumerRows(query);
+            return new ConsumerList(current, rows.size(), query.page(rows), tracker.groupsProblem());
+        });
     }
 
     private List<ConsumerRow> consumerRows(ListQuery<ConsumerRow> query) {
-        return tracker.streams().stream()
-                .flatMap(stream -> stream.consumers().stream())
+        return sources(query).stream()
+                .flatMap(topic -> topic.consumers().stream())
                 .filter(row -> query.matches(row.name()) || query.matches(row.stream()))
+                .toList();
+    }
+
+    /** Reads the streams of the requested page again. Completes with false if the metadata store is unavailable. */
+    private <T> Promise<Boolean> refreshPage(ListQuery<T> query, Supplier<List<T>> rows, Function<T, String> stream) {
+        return updateNames().thenCompose(current -> {
+            if (!current) {
+                return loop.completed(false);
+            }
+            List<TrackedStream> undecided = query.byTopic() ? leastRecent(grouping.undecided().stream()) : List.of();
+            return awaitBriefly(tracker.readAll(undecided))
+                    .thenCompose(grouped -> {
+                        List<TrackedStream> shown = query.page(rows.get()).stream()
+                                .map(stream)
+                                .distinct()
+                                .map(tracker::track)
+                                .toList();
+                        return awaitBriefly(tracker.refresh(query.byTopic() ? withPartitions(shown) : shown));
+                    })
+                    .thenApply(refreshed -> true);
+        });
+    }
+
+    private List<TrackedStream> withPartitions(List<TrackedStream> shown) {
+        List<TrackedStream> all = new ArrayList<>(shown);
+        all.addAll(leastRecent(shown.stream().flatMap(first -> grouping.topicOf(first).partitions().stream().skip(1))));
+        return all;
+    }
+
+    /** A page of large topics has too many partitions for one request, so successive requests read them in turn. */
+    private static List<TrackedStream> leastRecent(Stream<TrackedStream> streams) {
+        return streams.sorted(Comparator.comparingLong(TrackedStream::readMillis))
+                .limit(Topics.PARTITIONS_MAX)
                 .toList();
     }
 
@@ -137,14 +179,34 @@ final class StreamPages {
                 });
     }
 
-    /** Reads the streams again if the metadata store is {@code available}. Slow reads continue in the background. */
-    private Promise<Void> refresh(boolean available, List<String> names) {
-        if (!available) {
-            return loop.completed(null);
-        }
-        Promise<Void> reads = tracker.refresh(names.stream().map(tracker::track).toList());
+    /** Slow reads continue in the background. */
+    private Promise<Void> awaitBriefly(Promise<Void> reads) {
         return Async.withTimeout(loop, REFRESH_TIMEOUT, "reading the streams", reads)
                 .recover(TimeoutException.class, timeout -> null);
+    }
+
+    /**
+     * Reads one topic. Fails with {@code NotFound} if it does not exist.
+     *
+     * @param group the Kafka consumer group whose offset in each partition is wanted, or null
+     */
+    Promise<TopicDetails> topic(String name, @Nullable String group) {
+        return loop.adopt(namespace.open(name)).thenCompose(exists -> {
+            TrackedStream first = tracker.track(name);
+            return awaitBriefly(tracker.readAll(List.of(first)))
+                    .thenCompose(counted -> awaitBriefly(tracker.refresh(leastRecent(grouping.topicOf(first).partitions().stream()))))
+                    .thenApply(refreshed -> topicDetails(grouping.topicOf(first), group));
+        });
+    }
+
+    private TopicDetails topicDetails(TrackedTopic topic, @Nullable String group) {
+        return new TopicDetails(
+                topic.row(),
+                IntStream.range(0, topic.partitions().size())
+                        .mapToObj(index -> topic.partitions().get(index).partitionRow(index, group))
+                        .toList(),
+                topic.consumers(),
+                tracker.groupsProblem());
     }
 
     /** Reads one stream. Fails with {@code Deleted} if no stream has the id. */

@@ -87,6 +87,12 @@ final class StreamTracker {
         return streams.computeIfAbsent(name, added -> new TrackedStream(added, loop.clock()));
     }
 
+    /** Returns the entry for a name, or null if no such stream is known. */
+    @Nullable
+    TrackedStream find(String name) {
+        return streams.get(name);
+    }
+
     /** Notes that the console is in use. */
     void onViewed() {
         viewedUntil = Deadline.after(loop.clock(), VIEW_LIFETIME);
@@ -177,6 +183,11 @@ final class StreamTracker {
                 wanted,
                 READS_IN_FLIGHT_MAX,
                 stream -> stream.isNewerThan(STATE_TTL) ? loop.<Void>completed(null) : read(stream));
+    }
+
+    /** Reads the given streams, however recent their state is. A failure is recorded in its stream. */
+    Promise<Void> readAll(List<TrackedStream> wanted) {
+        return Async.forEach(loop, wanted, READS_IN_FLIGHT_MAX, this::read);
     }
 
     /** Reads the summary of a stream, including its Kafka consumer groups. */

@@ -6,6 +6,7 @@ import io.daybook.namespace.summary.CursorLag;
 import io.daybook.namespace.summary.GroupLag;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
+import io.daybook.proxy.console.ConsoleResponses.PartitionRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamSample;
 import io.daybook.proxy.console.ConsoleResponses.StreamStatus;
@@ -33,6 +34,8 @@ final class TrackedStream {
     private @Nullable StreamStatus status;
     private List<ConsumerRow> consumers = List.of();
     private @Nullable String problem;
+    private StreamInfo.@Nullable TopicPartition topic;
+    private long head;
     private long tail;
     private long readNanos;
 
@@ -74,6 +77,8 @@ final class TrackedStream {
                 consumers.size(),
                 summary.lagMax());
         problem = null;
+        topic = info.topic();
+        head = info.head();
         tail = info.tail();
         readNanos = clock.nanos();
         currentRate.observe(readNanos, tail);
@@ -106,6 +111,7 @@ final class TrackedStream {
                 group.records(),
                 group.truncated(),
                 group.committed().committedMillis(),
+                null,
                 null);
     }
 
@@ -121,6 +127,7 @@ final class TrackedStream {
                 cursor.records(),
                 cursor.truncated(),
                 cursor.updatedMillis(),
+                null,
                 null);
     }
 
@@ -144,7 +151,35 @@ final class TrackedStream {
     }
 
     StreamRow row() {
-        return new StreamRow(name, status, problem == null ? currentRate.perSecond() : null, problem);
+        return new StreamRow(name, status, problem == null ? currentRate.perSecond() : null, problem, null);
+    }
+
+    /** Returns the stream as a partition of its topic, with the offset of the given Kafka consumer group. */
+    PartitionRow partitionRow(int index, @Nullable String group) {
+        return new PartitionRow(
+                index,
+                row(),
+                status == null ? null : Long.toString(head),
+                status == null ? null : Long.toString(tail),
+                consumers.stream()
+                        .filter(consumer -> consumer.members() != null && consumer.name().equals(group))
+                        .findFirst()
+                        .orElse(null));
+    }
+
+    /** Returns the number of partitions if the stream is known to be partition 0 of a topic, and otherwise 1. */
+    int partitionCount() {
+        return topic == null || topic.partition() > 0 ? 1 : topic.partitionCount();
+    }
+
+    /** Returns whether a read has shown that the stream belongs to a topic with several partitions. */
+    boolean isPartition() {
+        return topic != null;
+    }
+
+    /** Returns the time of the last successful read in milliseconds since the epoch, or -1. */
+    long readMillis() {
+        return status == null ? -1 : status.time();
     }
 
     /** Returns the append rate between the last two samples, or null if it is unknown. */

@@ -71,6 +71,7 @@ final class ProxyAdmin implements AutoCloseable {
         if (cluster != null) {
             builder.serviceUnder("/api/v2/", cluster)
                     .serviceUnder(ConsoleApi.STREAMS_PATH, authenticated(this::serveConsoleApi))
+                    .serviceUnder(ConsoleApi.TOPICS_PATH, authenticated(this::serveConsoleApi))
                     .serviceUnder(ConsoleApi.CONSUMERS_PATH, authenticated(this::serveConsoleApi))
                     .serviceUnder(ConsoleApi.HISTORY_PATH, this::serveConsoleApi)
                     .serviceUnder(ChartLibrary.PATH, ChartLibrary.service());

@@ -108,6 +108,10 @@ class ConsoleApiTest {
         "/api/v2/streams?ids=1, 400, is not a stream id",
         "/api/v2/streams/audit, 400, is not a stream id",
         "/api/v2/streams/0123456789abcdef, 404, 0123456789abcdef",
+        "/api/v2/streams?by=group, 400, must be stream or topic",
+        "/api/v2/topics/missing, 404, missing",
+        "/api/v2/topics/eu/orders, 400, is not a topic name",
+        "/api/v2/topics/audit?limit=1, 400, unknown parameter 'limit'",
         "/api/v2/history?from=1, 400, unknown parameter 'from'",
         "/api/v2/history/1, 404, unknown path"
     })
