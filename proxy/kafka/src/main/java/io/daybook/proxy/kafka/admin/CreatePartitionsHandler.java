@@ -7,7 +7,6 @@ import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
@@ -17,7 +16,7 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreatePartitionsResponse;
 
-/** Serves CreatePartitions. */
+/** Serves CreatePartitions. Replica assignments have no effect, because Daybook places partitions itself. */
 final class CreatePartitionsHandler implements ApiHandler {
     private final TopicOperations topics;
     private final TopicCatalog catalog;
@@ -43,11 +42,6 @@ final class CreatePartitionsHandler implements ApiHandler {
     private CompletableFuture<CreatePartitionsTopicResult> grow(
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
         AdminErrors.checkTopic(caller, Action.CREATE, topic.name());
-        // Some clients send an empty list instead of null.
-        if (topic.assignments() != null && !topic.assignments().isEmpty()) {
-            throw new InvalidReplicaAssignmentException(
-                    "Daybook places partitions itself; give only the new number of partitions");
-        }
         return topics.grow(caller, topic.name(), topic.count(), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(grown -> result(topic, ApiError.NONE));

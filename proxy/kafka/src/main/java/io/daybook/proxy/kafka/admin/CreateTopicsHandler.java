@@ -10,10 +10,12 @@ import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
 import io.daybook.stream.StreamException;
+import java.util.HashSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
@@ -49,7 +51,7 @@ final class CreateTopicsHandler implements ApiHandler {
         // A count that is invalid by itself fails only its topic.
         long partitions = data.topics().stream()
                 .mapToLong(
-                        topic -> topic.numPartitions() > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
+                        topic -> partitions(topic) > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
                 .sum();
         return RequestItems.serveDistinct(
                         data.topics(),
@@ -68,6 +70,9 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     private int partitions(CreatableTopic topic) {
+        if (!topic.assignments().isEmpty()) {
+            return topic.assignments().size();
+        }
         return topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS ? defaultPartitions : topic.numPartitions();
     }
 
@@ -78,8 +83,7 @@ final class CreateTopicsHandler implements ApiHandler {
                     .formatted(REQUEST_PARTITIONS_MAX));
         }
         if (!topic.assignments().isEmpty()) {
-            throw new InvalidReplicaAssignmentException(
-                    "Daybook places partitions itself; give the number of partitions instead of replica assignments");
+            checkAssignments(topic);
         }
         // The replication of the namespace applies. Any factor is accepted, because Kafka Connect requests three
         // replicas however many brokers there are.
@@ -87,6 +91,34 @@ final class CreateTopicsHandler implements ApiHandler {
             throw new InvalidReplicationFactorException(
                     "the replication factor must be positive, or -1 for the default");
         }
+    }
+
+    /** Daybook places partitions itself, so assignments only give the numbers of partitions and replicas. */
+    private static void checkAssignments(CreatableTopic topic) {
+        if (topic.numPartitions() != CreateTopicsRequest.NO_NUM_PARTITIONS
+                || topic.replicationFactor() != CreateTopicsRequest.NO_REPLICATION_FACTOR) {
+            throw new InvalidRequestException(
+                    "with replica assignments, the number of partitions and the replication factor must be -1");
+        }
+        int replicas = replicationFactor(topic);
+        for (int index = 0; index < topic.assignments().size(); index++) {
+            var assignment = topic.assignments().find(index);
+            if (assignment == null
+                    || replicas < 1
+                    || replicas > Short.MAX_VALUE
+                    || assignment.brokerIds().size() != replicas
+                    || new HashSet<>(assignment.brokerIds()).size() != replicas) {
+                throw new InvalidReplicaAssignmentException(
+                        "partition %d has no valid assignment; give each partition from 0 on the same number of different brokers"
+                                .formatted(index));
+            }
+        }
+    }
+
+    private static int replicationFactor(CreatableTopic topic) {
+        return topic.assignments().isEmpty()
+                ? Math.max(topic.replicationFactor(), 1)
+                : topic.assignments().iterator().next().brokerIds().size();
     }
 
     private CompletableFuture<CreatableTopicResult> create(
@@ -113,7 +145,7 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     private static TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
-        TopicConfig config = defaults.withReplicationFactor(Math.max(topic.replicationFactor(), 1));
+        TopicConfig config = defaults.withReplicationFactor(replicationFactor(topic));
         try {
             for (CreatableTopicConfig each : topic.configs()) {
                 config = TopicSettingTable.named(each.name()).set(config, each.value());

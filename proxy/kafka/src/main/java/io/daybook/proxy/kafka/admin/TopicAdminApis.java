@@ -46,6 +46,7 @@ public final class TopicAdminApis {
         settings.put("num.partitions", port.defaultPartitions());
         settings.put("auto.create.topics.enable", port.autoCreate());
         settings.put("default.replication.factor", 1);
+        settings.put("log.cleaner.enable", false);
         settings.put("delete.topic.enable", true);
         apis.add(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopicsHandler(topics, catalog, port.defaultPartitions()));
         apis.add(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopicsHandler(topics, catalog));

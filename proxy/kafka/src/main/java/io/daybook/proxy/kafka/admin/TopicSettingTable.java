@@ -63,7 +63,7 @@ final class TopicSettingTable {
                 (topic, defaults) -> topic));
         add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
 
-        // The following configs are only stored. Their defaults describe what Daybook does.
+        // The following configs are only stored.
         // Fetch responses are uncompressed.
         ignoredChoice(
                 "compression.type",
@@ -73,11 +73,11 @@ final class TopicSettingTable {
         ignored("compression.gzip.level", INT, -1);
         ignored("compression.lz4.level", INT, 9);
         ignored("compression.zstd.level", INT, 3);
-        // Nothing is compacted.
-        ignored("min.compaction.lag.ms", LONG, Long.MAX_VALUE);
+        // Nothing is compacted. These are Kafka's defaults.
+        ignored("min.compaction.lag.ms", LONG, 0);
         ignored("max.compaction.lag.ms", LONG, Long.MAX_VALUE);
-        ignored("delete.retention.ms", LONG, Long.MAX_VALUE);
-        ignored("min.cleanable.dirty.ratio", DOUBLE, 1.0);
+        ignored("delete.retention.ms", LONG, Duration.ofDays(1).toMillis());
+        ignored("min.cleanable.dirty.ratio", DOUBLE, 0.5);
         // Every append is synced before it is acknowledged.
         ignored("flush.messages", LONG, 1);
         ignored("flush.ms", LONG, 0);

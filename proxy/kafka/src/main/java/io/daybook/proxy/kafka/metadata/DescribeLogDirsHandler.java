@@ -53,8 +53,8 @@ final class DescribeLogDirsHandler implements ApiHandler {
     private static final int PARALLELISM = 16;
     private static final long MEASUREMENTS_MAX = Runtime.getRuntime().maxMemory() / (8 << 10);
 
-    /** However often a request is repeated, it causes 100 measurements a second on average at most. */
-    private static final long AGE_NANOS_PER_PARTITION = Duration.ofMillis(10).toNanos();
+    /** A request accepts sizes that are one second old for each full multiple of this number of partitions. */
+    private static final int MEASUREMENTS_PER_SECOND = 100;
 
     /** Shorter than the timeout of clients. A retry reuses the measurements that were made. */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -159,10 +159,11 @@ final class DescribeLogDirsHandler implements ApiHandler {
 
         private CompletableFuture<Long> measure(StreamRef stream) {
             long now = loop.clock().nanos();
+            long ageNanosMax = Duration.ofSeconds(led.size() / MEASUREMENTS_PER_SECOND).toNanos();
             Measurement last = measurements.getIfPresent(stream);
             if (last == null
                     || last.bytes().isCompletedExceptionally()
-                    || (last.bytes().isDone() && now - last.startNanos() > led.size() * AGE_NANOS_PER_PARTITION)) {
+                    || (last.bytes().isDone() && now - last.startNanos() >= ageNanosMax)) {
                 last = new Measurement(now, streams.describe(caller, stream)
                         .thenApply(info -> info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum()));
                 measurements.put(stream, last);

@@ -33,6 +33,7 @@ final class KafkaApis implements AutoCloseable {
         Map<String, Object> configs = new HashMap<>(GroupApis.brokerConfigs());
         configs.put("log.dirs", MetadataApis.LOG_DIRECTORY);
         configs.put("connections.max.idle.ms", KafkaConnection.IDLE_TIMEOUT.toMillis());
+        configs.put("socket.request.max.bytes", ProduceSplitter.REQUEST_BYTES_MAX);
         return configs;
     }
 

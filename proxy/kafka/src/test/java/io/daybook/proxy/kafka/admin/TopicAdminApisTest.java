@@ -191,7 +191,16 @@ final class TopicAdminApisTest {
         assertFails(create(501, Map.of()), InvalidPartitionsException.class);
         assertFails(create(new NewTopic(topic + "/1", 1, (short) 1)), InvalidTopicException.class);
         assertFails(create(new NewTopic(".hidden", 1, (short) 1)), InvalidTopicException.class);
-        assertFails(create(new NewTopic(topic, Map.of(0, List.of(1)))), InvalidReplicaAssignmentException.class);
+        assertFails(create(new NewTopic(topic, Map.of(1, List.of(1)))), InvalidReplicaAssignmentException.class);
+    }
+
+    @Test
+    void takesTheNumberOfPartitionsFromReplicaAssignments() throws Exception {
+        create(new NewTopic(topic, Map.of(0, List.of(1), 1, List.of(2)))).get();
+        assertThat(describe().get().partitions()).hasSize(2);
+
+        ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(3, List.of(List.of(1))))).all().get();
+        assertThat(describe().get().partitions()).hasSize(3);
     }
 
     @Test
@@ -328,6 +337,9 @@ final class TopicAdminApisTest {
             alter(OpType.SET, "max.message.bytes", "100000").get();
             await().ignoreExceptions().atMost(Duration.ofMinutes(1))
                     .until(() -> producer.send(new ProducerRecord<>(topic, "x".repeat(50_000))).get().hasOffset());
+
+            alter(OpType.SET, "message.timestamp.type", "LogAppendTime").get();
+            assertThat(producer.send(small).get().timestamp()).isGreaterThan(5);
         }
     }
 
