@@ -4,7 +4,6 @@ import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.RecordFormat;
-import org.apache.kafka.common.record.internal.Records;
 
 /**
  * What a topic requires of a batch. A batch must fit into {@code max.message.bytes} as it was sent, or be within the
@@ -20,11 +19,7 @@ record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequire
     static final int EXPANDED_BYTES_MAX = 64 << 20;
 
     static BatchRules of(Topic topic) {
-        long limit = topic.maxMessageBytes();
-        // Kafka's default is 1 MiB plus the offset and length that precede a batch.
-        boolean isDefault = limit == StreamConfig.DEFAULT.recordSizeMax().bytes();
-        return new BatchRules(
-                topic.config(), isDefault ? limit + Records.LOG_OVERHEAD : limit, topic.compacted(), !topic.logAppendTime());
+        return new BatchRules(topic.config(), topic.maxMessageBytes(), topic.compacted(), !topic.logAppendTime());
     }
 
     /** Returns the limit on the decompressed size of a batch that was sent with {@code sentBytes}. */
