@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.tls.TestAuthority;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -13,13 +14,20 @@ import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.proxy.server.ServerTls;
 import io.daybook.stream.StreamConfig;
+import io.netty.handler.ssl.ClientAuth;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -27,9 +35,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -52,11 +62,15 @@ final class ProduceBackPressureTest {
     }
 
     private ProduceClient connect(NamespaceConfig served, ProxyConfig.Builder config) throws IOException {
+        return new ProduceClient(start(served, config));
+    }
+
+    private ProxyProcess start(NamespaceConfig served, ProxyConfig.Builder config) {
         daybook.create(TOPIC, StreamConfig.DEFAULT.withEventTimes(true));
         ProxyProcess proxy = ProxyProcess.start(
                 new ProxyProcess.Config(SharedCluster.uri(), ClientConfig.DEFAULT, served, config.build()));
         resources.push(proxy);
-        return new ProduceClient(proxy);
+        return proxy;
     }
 
     /** Returns a request with batches of one record, whose timestamps number them. */
@@ -102,6 +116,32 @@ final class ProduceBackPressureTest {
             for (int i = 0; i < 16; i++) {
                 client.send(request(0, 1, 1_000_000, Compression.NONE));
             }
+        }
+        assertAllStoredInOrder();
+    }
+
+    @Test
+    @Tag("kafka")
+    void storesTheRecordsOfAThrottledStockProducerThatClosesItsTlsConnection(@TempDir Path directory) {
+        TestAuthority authority = new TestAuthority(directory, "authority");
+        ProxyProcess proxy = start(
+                namespace,
+                KafkaProxies.CONFIG.toBuilder()
+                        .limits(new Limits(MINUTE, 100_000, 0))
+                        .tls(new ServerTls(authority.peer("proxy/p1"), ClientAuth.NONE)));
+        Map<String, Object> settings = Map.of(
+                "bootstrap.servers", proxy.kafkaAddress().orElseThrow().toString(),
+                "acks", "0",
+                "security.protocol", "SSL",
+                "ssl.truststore.type", "PEM",
+                "ssl.truststore.location", authority.file().toString());
+        try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+            List<Future<?>> results = new ArrayList<>();
+            for (; sent < 800; sent++) {
+                results.add(producer.send(new ProducerRecord<>(TOPIC, 0, (long) sent, null, new byte[1_000])));
+            }
+            producer.flush();
+            assertThat(results).allMatch(Future::isDone);
         }
         assertAllStoredInOrder();
     }
