@@ -12,19 +12,23 @@ import java.util.List;
 final class KafkaProxyProcess implements AutoCloseable {
     private final Path log;
     private final String metadata;
+    private final List<String> settings;
     private String httpAddress = "127.0.0.1:" + TestPorts.reserve();
     private String kafkaAddress = "127.0.0.1:" + TestPorts.reserve();
     private DaybookProcess process;
 
-    KafkaProxyProcess(Path log, String metadata) throws IOException {
+    /** Starts a proxy. The {@code settings} have the form KEY=VALUE. */
+    KafkaProxyProcess(Path log, String metadata, String... settings) throws IOException {
         this.log = log;
         this.metadata = metadata;
+        this.settings = List.of(settings);
         this.process = start();
     }
 
     private DaybookProcess start() throws IOException {
         List<String> arguments = new ArrayList<>(List.of("proxy", "start", "--metadata", metadata));
         arguments.addAll(List.of("--port", port(httpAddress), "--set", "proxy.kafka.port=" + port(kafkaAddress)));
+        settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
         DaybookProcess started = DaybookProcess.start(log, arguments);
         String ready = started.awaitReady();
         httpAddress = ready.replaceAll(".*http=(\\S+).*", "$1");

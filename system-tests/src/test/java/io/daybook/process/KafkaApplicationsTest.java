@@ -1,0 +1,259 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.CommandOutcome;
+import io.daybook.suite.Programs;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs an application each of Spring Kafka, librdkafka, kafkajs and sarama against three proxies with TLS and SASL.
+ * The clients keep their default timeouts, retries and size limits.
+ */
+@Tag("kafka")
+final class KafkaApplicationsTest {
+    private static final String SOURCES = "src/test/resources/io/daybook/process/kafka/";
+    private static final String SPRING = "spring";
+    private static final int PARTITIONS = 9;
+
+    // The backlog of a partition exceeds the 1 MiB that the clients fetch at a time.
+    private static final int BACKLOG = 600 * PARTITIONS;
+
+    private interface ApplicationCondition {
+        boolean holds(KafkaApplication application) throws Exception;
+    }
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    private final List<KafkaProxyProcess> proxies = new ArrayList<>();
+    private final List<KafkaApplication> applications = new ArrayList<>();
+    private int produced;
+
+    @AfterEach
+    void closeInReverseOrder() throws Exception {
+        while (!resources.isEmpty()) {
+            resources.pop().close();
+        }
+    }
+
+    private <T extends AutoCloseable> T own(T resource) {
+        resources.push(resource);
+        return resource;
+    }
+
+    @Test
+    @Timeout(value = 12, unit = TimeUnit.MINUTES)
+    void administerProduceAndConsumeSlowlyAcrossTheKillOfAProxy() throws Exception {
+        Map<String, Tool> programs = new TreeMap<>(
+                Map.of(SPRING, spring(), "librdkafka", librdkafka(), "kafkajs", kafkaJs(), "sarama", sarama()));
+        Map<String, String> connection = startCluster();
+        Admin admin = own(admin(connection));
+        for (Map.Entry<String, Tool> program : programs.entrySet()) {
+            applications.add(own(new KafkaApplication(program.getKey(), program.getValue(), connection, directory)));
+        }
+
+        declare("create", 6, "max.message.bytes=10485760,min.insync.replicas=2,retention.ms=3600000");
+        declare(
+                "change",
+                PARTITIONS,
+                "compression.type=zstd,max.message.bytes=8388608,min.insync.replicas=2,retention.ms=7200000");
+        produce(1, BACKLOG);
+        await("has produced the backlog", KafkaApplication::isIdle);
+        send("consume");
+        await("consumes", application -> application.deliveries.hasReceivedAny());
+
+        KafkaProxyProcess victim = chooseVictim(admin);
+        produce(10, 10 * PARTITIONS);
+        victim.process().kill();
+        // Many small appends expose a Fetch that returns only one of them at a time.
+        produce(200, PARTITIONS);
+
+        await("has produced all records", KafkaApplication::isIdle);
+        await("has received all records", application -> application.deliveries.hasReceivedAll());
+        await("has committed all records", application -> hasCommittedAll(admin, application));
+        for (KafkaApplication application : applications) {
+            application.deliveries.checkComplete(produced);
+            // Only the Java client is idempotent by default.
+            if (application.name.equals(SPRING)) {
+                application.deliveries.checkIdempotence();
+            }
+        }
+    }
+
+    private static Tool spring() throws Exception {
+        String classPath =
+                Programs.classPath("org.springframework.kafka:spring-kafka:3.3.10", "org.slf4j:slf4j-simple:1.7.36");
+        return new Tool(KafkaSandbox.java(classPath, SOURCES + "SpringApplication.java"));
+    }
+
+    private static Tool librdkafka() {
+        Programs.require(
+                Files.exists(Path.of("/usr/lib/python3/dist-packages/confluent_kafka")),
+                "python3-confluent-kafka is not installed");
+        // Another Python on the PATH would not find Debian's packages.
+        return Tool.of("/usr/bin/python3", SOURCES + "application.py");
+    }
+
+    private Tool kafkaJs() throws Exception {
+        Programs.require(Programs.installed("npm") != null, "npm is not installed");
+        Tool.of("npm", "install", "--prefix", directory.toString(), "--ignore-scripts", "--no-audit")
+                .run("kafkajs@2.2.4")
+                .succeeded();
+        return Tool.of("env", "NODE_PATH=" + path("node_modules"), "node", SOURCES + "application.js");
+    }
+
+    private Tool sarama() throws Exception {
+        Programs.require(Programs.installed("go") != null, "Go is not installed");
+        Programs.require(
+                Files.exists(Path.of("/usr/share/gocode/src/github.com/Shopify/sarama")),
+                "golang-github-shopify-sarama-dev is not installed");
+        Tool.of("env", "GO111MODULE=off", "GOPATH=/usr/share/gocode", "CGO_ENABLED=0", "go")
+                .run("build", "-o", path("sarama"), SOURCES + "application.go")
+                .succeeded();
+        return Tool.of(path("sarama"));
+    }
+
+    /** Starts the bookies and the proxies, and returns the environment with which an application connects. */
+    private Map<String, String> startCluster() throws Exception {
+        String metadata = own(EmbeddedBookies.start(3)).uri().toString();
+        String authority = path("tls/authority.pem");
+        String key = path("tokens.key");
+        daybook("access", "key", key);
+        String permissions = "create,truncate,append,read,cursor";
+        daybook("access", "allow", "app", "--to", permissions, "--metadata", metadata);
+        for (String name : List.of("p1", "p2", "p3")) {
+            daybook("tls", "init", path("tls"), "proxy/" + name + "@127.0.0.1");
+            proxies.add(own(new KafkaProxyProcess(
+                    directory.resolve(name + ".log"),
+                    metadata,
+                    "proxy.tls.certificate=" + path("tls/proxy-" + name + ".pem"),
+                    "proxy.tls.authorities=" + authority,
+                    "proxy.tokens.keys=" + key + ".pub")));
+        }
+        String brokers = proxies.stream().map(KafkaProxyProcess::kafkaAddress).collect(Collectors.joining(","));
+        String token = daybook("access", "token", "app", "--key", key, "--for", "1h");
+        return Map.of("BROKERS", brokers, "AUTHORITY", authority, "TOKEN", token);
+    }
+
+    private static Admin admin(Map<String, String> connection) {
+        String login = "org.apache.kafka.common.security.plain.PlainLoginModule required username='token' password='%s';"
+                .formatted(connection.get("TOKEN"));
+        return Admin.create(Map.of(
+                "bootstrap.servers", connection.get("BROKERS"),
+                "security.protocol", "SASL_SSL",
+                "ssl.truststore.type", "PEM",
+                "ssl.truststore.location", connection.get("AUTHORITY"),
+                "sasl.mechanism", "PLAIN",
+                "sasl.jaas.config", login));
+    }
+
+    private static String daybook(String... arguments) {
+        CommandOutcome outcome = CommandOutcome.daybook(arguments);
+        assertThat(outcome.code()).as(outcome.err()).isZero();
+        return outcome.text().strip();
+    }
+
+    private String path(String name) {
+        return directory.resolve(name).toString();
+    }
+
+    /** Creates or changes the topics and reads them back. As in Kafka, other brokers learn of a change a little later. */
+    private void declare(String command, int partitions, String configs) throws IOException {
+        String topic = partitions + " " + configs;
+        send(command + " " + topic);
+        send("describe");
+        await("reads back " + topic, application -> {
+            if (application.isIdle() && !application.description().equals(topic)) {
+                application.send("describe");
+            }
+            return application.isIdle();
+        });
+    }
+
+    /** Queues rounds of records. An application sends a round when the previous one is acknowledged. */
+    private void produce(int rounds, int records) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            send("produce " + produced + " " + (produced + records));
+            produced += records;
+        }
+    }
+
+    private void send(String command) throws IOException {
+        for (KafkaApplication application : applications) {
+            application.send(command);
+        }
+    }
+
+    /** Among the proxies that lead a partition of every topic, chooses the one that coordinates the most groups. */
+    private KafkaProxyProcess chooseVictim(Admin admin) throws Exception {
+        List<String> names = applications.stream().map(application -> application.name).toList();
+        List<KafkaProxyProcess> candidates = new ArrayList<>(proxies);
+        for (TopicDescription topic : admin.describeTopics(names).allTopicNames().get().values()) {
+            candidates.removeIf(proxy -> topic.partitions().stream()
+                    .noneMatch(partition -> address(partition.leader()).equals(proxy.kafkaAddress())));
+        }
+        assertThat(candidates).as("the proxies that lead a partition of every topic").isNotEmpty();
+        List<String> coordinators = admin.describeConsumerGroups(names).all().get().values().stream()
+                .map(group -> address(group.coordinator()))
+                .toList();
+        return Collections.max(
+                candidates, Comparator.comparingInt(proxy -> Collections.frequency(coordinators, proxy.kafkaAddress())));
+    }
+
+    private static String address(Node broker) {
+        return broker.host() + ":" + broker.port();
+    }
+
+    private static boolean hasCommittedAll(Admin admin, KafkaApplication application) throws Exception {
+        Map<TopicPartition, OffsetAndMetadata> offsets = admin.listConsumerGroupOffsets(application.name)
+                .partitionsToOffsetAndMetadata()
+                .get();
+        return offsets.size() == PARTITIONS
+                && offsets.entrySet().stream()
+                        .allMatch(entry -> entry.getValue().offset()
+                                == application.deliveries.receivedEnd(entry.getKey().partition()));
+    }
+
+    /** Waits until a condition has held for each application, and fails as soon as any application does. */
+    private void await(String description, ApplicationCondition condition) {
+        for (KafkaApplication application : applications) {
+            Awaitility.await(application + " " + description)
+                    .pollInSameThread()
+                    .atMost(Duration.ofMinutes(3))
+                    .until(() -> {
+                        for (KafkaApplication each : applications) {
+                            each.readOutput();
+                        }
+                        return condition.holds(application);
+                    });
+        }
+    }
+}
