@@ -7,6 +7,7 @@ import io.daybook.proxy.service.Caller;
 import io.daybook.stream.StreamException;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.slf4j.Logger;
@@ -28,6 +29,15 @@ final class AdminErrors {
             Topics.checkName(topic);
         } catch (StreamException.Invalid invalid) {
             throw new InvalidTopicException(invalid.getMessage());
+        }
+    }
+
+    /** Checks a topic that is to be grown or deleted. For these calls, Kafka reports an invalid name as unknown. */
+    static void checkExistingTopic(Caller caller, Action action, String topic) {
+        try {
+            checkTopic(caller, action, topic);
+        } catch (InvalidTopicException invalid) {
+            throw new UnknownTopicOrPartitionException(invalid.getMessage(), invalid);
         }
     }
 

@@ -41,7 +41,7 @@ final class CreatePartitionsHandler implements ApiHandler {
 
     private CompletableFuture<CreatePartitionsTopicResult> grow(
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
-        AdminErrors.checkTopic(caller, Action.CREATE, topic.name());
+        AdminErrors.checkExistingTopic(caller, Action.CREATE, topic.name());
         return topics.grow(caller, topic.name(), topic.count(), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(grown -> result(topic, ApiError.NONE));

@@ -186,6 +186,14 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void reportsAnInvalidNameAsUnknownWhenGrowingOrDeleting() {
+        assertFails(ADMIN.deleteTopics(List.of("a b")).all(), UnknownTopicOrPartitionException.class);
+        assertFails(
+                ADMIN.createPartitions(Map.of("a b", NewPartitions.increaseTo(2))).all(),
+                UnknownTopicOrPartitionException.class);
+    }
+
+    @Test
     void rejectsInvalidTopics() {
         assertFails(create(0, Map.of()), InvalidPartitionsException.class);
         assertFails(create(501, Map.of()), InvalidPartitionsException.class);
