@@ -43,8 +43,13 @@ public final class Soak {
      * @throws AssertionError if an attempt fails; the message names its seed
      */
     public static void repeat(String name, double percent, Attempt attempt) {
+        repeat(name, share(percent), attempt);
+    }
+
+    /** Tries consecutive seeds for {@code duration}, at least one, and prints their range. A failure names its seed. */
+    public static void repeat(String name, Duration duration, Attempt attempt) {
         long start = System.nanoTime();
-        long nanos = share(percent).toNanos();
+        long nanos = duration.toNanos();
         long seed = SEED;
         do {
             try {

@@ -103,7 +103,7 @@ final class KafkaFailoverTest {
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void survivesManyFaults() {
         Duration duration = Duration.ofSeconds(
-                NumberProperty.asLong("daybook.seconds", Soak.share(6).toSeconds()));
+                NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
         Soak.once("KafkaFailoverTest", seed -> run(seed, 1, duration));
     }
 

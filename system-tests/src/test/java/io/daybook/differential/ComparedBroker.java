@@ -1,0 +1,135 @@
+package io.daybook.differential;
+
+import io.daybook.base.exec.Awaiting;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+
+/** A connection to one of the two brokers, with the ids that this broker has issued. For one thread at a time. */
+final class ComparedBroker implements AutoCloseable {
+    /** The errors after which every client sends its request again, because nothing was applied. */
+    static final Set<Errors> TRANSIENT = Set.of(
+            Errors.NOT_LEADER_OR_FOLLOWER,
+            Errors.LEADER_NOT_AVAILABLE,
+            Errors.OFFSET_NOT_AVAILABLE,
+            Errors.KAFKA_STORAGE_ERROR,
+            Errors.NOT_ENOUGH_REPLICAS,
+            Errors.NOT_COORDINATOR,
+            Errors.COORDINATOR_NOT_AVAILABLE,
+            Errors.COORDINATOR_LOAD_IN_PROGRESS);
+
+    private static final long SLOW_READ_NANOS = 100_000_000;
+    private static final int RECENT_FETCHES = 3;
+    private static final Uuid UNKNOWN_TOPIC = new Uuid(7, 7);
+
+    private final String address;
+    private final Map<String, Uuid> topicIds = new HashMap<>();
+    private Socket socket;
+    private int fastFetches = RECENT_FETCHES;
+    private int correlationId;
+    private long producerId = -1;
+
+    ComparedBroker(String address) throws IOException {
+        this.address = address;
+        this.socket = connect(address);
+    }
+
+    private static Socket connect(String address) throws IOException {
+        int colon = address.lastIndexOf(':');
+        Socket socket = new Socket(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
+        socket.setSoTimeout(60_000);
+        socket.setTcpNoDelay(true);
+        return socket;
+    }
+
+    String address() {
+        return address;
+    }
+
+    void reconnect() throws IOException {
+        socket.close();
+        socket = connect(address);
+    }
+
+    /** Returns the id that the topic had last, or an unknown id if it never existed. */
+    Uuid topicId(String topic) {
+        return topicIds.getOrDefault(topic, UNKNOWN_TOPIC);
+    }
+
+    /** Returns the name of a topic that a response identifies either by name or by id. */
+    String topicName(String name, Uuid id) {
+        return topicIds.entrySet().stream()
+                .filter(topic -> topic.getValue().equals(id))
+                .map(Map.Entry::getKey)
+                .findAny()
+                .orElse(name);
+    }
+
+    void learnTopicId(String topic) {
+        var request = new MetadataRequestData().setAllowAutoTopicCreation(false);
+        request.topics().add(new MetadataRequestTopic().setName(topic));
+        topicIds.put(topic, call(request, 12, MetadataResponseData.class).topics().find(topic).topicId());
+    }
+
+    long producerId() {
+        if (producerId < 0) {
+            var request = new InitProducerIdRequestData().setTransactionalId(null);
+            producerId = call(request, 4, InitProducerIdResponseData.class).producerId();
+        }
+        return producerId;
+    }
+
+    /** Sends a request until its response has no transient error. */
+    <T> T call(ApiMessage request, int version, Class<T> responseType) {
+        AbstractResponse response = Awaiting.value(
+                "a final response from " + address,
+                () -> callOnce(request, version),
+                attempt -> Collections.disjoint(attempt.errorCounts().keySet(), TRANSIENT));
+        return responseType.cast(response.data());
+    }
+
+    FetchResponseData fetch(FetchRequestData request, int version) {
+        long start = System.nanoTime();
+        FetchResponseData response = call(request, version, FetchResponseData.class);
+        fastFetches = System.nanoTime() - start < SLOW_READ_NANOS ? fastFetches + 1 : 0;
+        return response;
+    }
+
+    /** Returns whether a recent fetch took so long that {@link ListedDifference#SLOW_READ} may apply. */
+    boolean readsSlowly() {
+        return fastFetches < RECENT_FETCHES;
+    }
+
+    AbstractResponse callOnce(ApiMessage request, int version) throws IOException {
+        var header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "test", correlationId++);
+        ByteBuffer body = RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
+        ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + body.remaining());
+        socket.getOutputStream().write(frame.putInt(body.remaining()).put(body).array());
+        DataInputStream input = new DataInputStream(socket.getInputStream());
+        return AbstractResponse.parseResponse(ByteBuffer.wrap(input.readNBytes(input.readInt())), header);
+    }
+
+    @Override
+    public void close() throws IOException {
+        socket.close();
+    }
+}

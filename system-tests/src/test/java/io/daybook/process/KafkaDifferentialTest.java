@@ -1,0 +1,104 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import io.daybook.benchmarks.compare.KafkaCluster;
+import io.daybook.benchmarks.compare.ReleaseDownload;
+import io.daybook.benchmarks.compare.StockRelease.Product;
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.differential.CallSequence;
+import io.daybook.differential.EdgeCases;
+import io.daybook.differential.ListedDifference;
+import io.daybook.suite.NumberProperty;
+import io.daybook.suite.Soak;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Compares a proxy process with a stock Kafka broker. Only the differences that the manual lists are permitted. */
+final class KafkaDifferentialTest {
+    private static final int FIXED_SEEDS = 4;
+    private static final String NEVER_MILLIS = Long.toString(Duration.ofDays(20).toMillis());
+
+    // Kafka's defaults for a single node, without the background tasks that delete data at unpredictable times.
+    private static final Map<String, String> KAFKA_SETTINGS = Map.of(
+            "auto.create.topics.enable", "true",
+            "offsets.topic.replication.factor", "1",
+            "offsets.topic.num.partitions", "2",
+            "group.initial.rebalance.delay.ms", "0",
+            "offsets.retention.check.interval.ms", NEVER_MILLIS,
+            "log.retention.check.interval.ms", NEVER_MILLIS,
+            "log.retention.ms", "-1",
+            "log.cleaner.backoff.ms", NEVER_MILLIS);
+
+    @FunctionalInterface
+    private interface WithBrokers {
+        void run(String kafka, KafkaProxyProcess proxy) throws Exception;
+    }
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @SuppressWarnings("NullAway.Init") // JUnit sets it
+    private Path directory;
+
+    @Test
+    void theManualListsEveryExemption() throws IOException {
+        String manual = Files.readString(Path.of("../docs/kafka.md"));
+        int start = manual.indexOf("## Differences from Kafka");
+        String list = manual.substring(start, manual.indexOf("\n## ", start)).replaceAll("\\s+", " ");
+
+        assertThat(ListedDifference.values()).allSatisfy(listed -> assertThat(list).contains(listed.quote()));
+    }
+
+    @Test
+    @Tag("kafka")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void fixedSeedsShowOnlyListedDifferences() throws Exception {
+        long first = NumberProperty.asSeed("daybook.seed", 1);
+        withBrokers((kafka, proxy) -> {
+            EdgeCases.compare(first - 1, kafka, proxy.kafkaAddress());
+            assertAll(LongStream.range(first, first + FIXED_SEEDS).mapToObj(seed -> () -> compare(seed, kafka, proxy)));
+        });
+    }
+
+    @Test
+    @Tag("soak")
+    @Timeout(value = 1, unit = TimeUnit.DAYS)
+    void freshSeedsShowOnlyListedDifferences() throws Exception {
+        Duration duration = Duration.ofSeconds(NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
+        withBrokers((kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
+    }
+
+    private static void compare(long seed, String kafka, KafkaProxyProcess proxy) throws IOException {
+        CallSequence.compare(seed, kafka, proxy.kafkaAddress(), kill -> {
+            if (kill) {
+                proxy.process().kill();
+            } else {
+                proxy.process().close();
+            }
+            proxy.restart();
+        });
+    }
+
+    private void withBrokers(WithBrokers test) throws Exception {
+        System.out.println("KafkaDifferentialTest: the brokers log to " + directory);
+        ReleaseDownload download = new ReleaseDownload(Path.of(".."), Product.KAFKA);
+        if (!download.isComplete()) {
+            download.run(System.getenv().getOrDefault("DAYBOOK_MAVEN_OPTS", ""));
+        }
+        try (var kafka = new KafkaCluster(download.release(), directory);
+                var bookies = EmbeddedBookies.start(3);
+                var proxy = new KafkaProxyProcess(directory.resolve("proxy.log"), bookies.uri().toString())) {
+            test.run(kafka.start(1, KAFKA_SETTINGS), proxy);
+        }
+    }
+}
