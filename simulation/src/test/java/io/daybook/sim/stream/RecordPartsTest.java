@@ -91,6 +91,56 @@ class RecordPartsTest {
     }
 
     @Test
+    void recognizesFivePipelinedAppendsAfterTakeover() {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        for (long i = 0; i < 5; i++) {
+            append(first, i * COUNT, 30, false);
+            first.append(OTHER);
+        }
+        world.await(first.flush());
+        world.await(first.roll());
+        world.sim.node("b").kill();
+        StreamWriter next = takeOver();
+
+        for (long i = 0; i < 5; i++) {
+            long offset = i * (COUNT + 1);
+            assertThat(world.await(append(next, i * COUNT, 30, false)))
+                    .isEqualTo(new AppendResult(offset, offset + COUNT - 1, 0, true));
+        }
+    }
+
+    @Test
+    void refusesOvertakenAppendAfterItsSuccessorsOffsetsAreForgotten() {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        for (long i = 1; i < 9; i++) {
+            world.await(append(first, i * COUNT, 30, true));
+            world.await(first.append(OTHER));
+        }
+        assertThatThrownBy(() -> world.await(append(first, 0, 30, true))).isInstanceOf(StreamException.SequenceGap.class);
+        world.await(first.roll());
+        world.sim.node("b").kill();
+        StreamWriter next = takeOver();
+
+        assertThatThrownBy(() -> world.await(append(next, 0, 30, true))).isInstanceOf(StreamException.SequenceGap.class);
+        assertThat(world.await(append(next, COUNT, 30, true))).isEqualTo(new AppendResult(-1, -1, 0, true));
+    }
+
+    @Test
+    void reportsUnknownOutcomeIfFirstPartsAreInFlightAndOthersUnsent() {
+        StreamWriter writer = takeOver();
+        world.await(writer.append(OTHER));
+        CompletableFuture<AppendResult> result = append(writer, 0, 2, false);
+        world.sim.runUntil(() -> writer.assignedTail() > 1, Duration.ofMinutes(1));
+        assertThat(writer.committedTail()).isEqualTo(1);
+        writer.abort();
+
+        assertThatThrownBy(() -> world.await(result))
+                .isInstanceOfSatisfying(
+                        StreamException.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(StreamException.Outcome.UNKNOWN));
+    }
+
+    @Test
     void reportsUnknownOutcomeIfSomePartsAreStored() {
         StreamWriter writer = takeOver();
         CompletableFuture<AppendResult> result = append(writer, 0, 2, false);

@@ -61,8 +61,8 @@ final class ProducerTable {
     private static final int RESULTS_PER_PRODUCER = 8;
 
     /**
-     * The number of stored runs that are kept for a producer that numbers its records. An append never spans two runs,
-     * and a Kafka producer has at most five appends in flight.
+     * The number of stored runs that are kept for a producer that numbers its records. A Kafka producer has at most
+     * five appends in flight, and an append spans two runs only if a retry has completed it.
      */
     private static final int RUNS_PER_PRODUCER = 5;
 
@@ -112,6 +112,8 @@ final class ProducerTable {
         private final int epoch;
         // The state of the producer's previous epoch, which is kept until an append of this epoch is stored.
         private @Nullable Producer before;
+        // The number at which the stream accepted this producer. Lower numbers are not known to be stored.
+        private long start;
         private long assigned = -1;
         private long stored = -1;
         // When an append of this producer was last stored.
@@ -131,11 +133,6 @@ final class ProducerTable {
          */
         long activity() {
             return epoch > 0 ? RESULTS_PER_PRODUCER : Math.min(stored + 1, RESULTS_PER_PRODUCER);
-        }
-
-        /** Returns whether a number precedes the first run, although there are too few runs for any to be dropped. */
-        boolean startedAfter(long sequence) {
-            return !runs.isEmpty() && runs.size() < RUNS_PER_PRODUCER && sequence < runs.getFirst().sequence;
         }
 
         boolean isIdleSince(long millis) {
@@ -246,7 +243,7 @@ final class ProducerTable {
         if (state == null && records.mayStartProducer()) {
             return refusal(ProducerSequence.ofRecords(number.producer(), number.epoch(), 0), 1, stream);
         }
-        if (state != null && state.epoch == number.epoch() && state.startedAfter(number.sequence())) {
+        if (state != null && state.epoch == number.epoch() && number.sequence() < state.start) {
             return new StreamException.SequenceGap(
                     state.assigned + 1,
                     "producer %d of stream %s appends number %d, but started with a later number"
@@ -344,6 +341,7 @@ final class ProducerTable {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch) {
             producer = new Producer(number.epoch(), producer);
+            producer.start = number.sequence();
             producers.put(number.producer(), producer);
             latest = producer;
         }
@@ -431,7 +429,11 @@ final class ProducerTable {
             }
             for (ProducerRange range : entry.getRangesList()) {
                 producer.perRecord = true;
-                producer.assign(range.getSequence(), range.getFirstOffset(), 1, range.getCount());
+                if (range.getCount() == 0) {
+                    producer.start = range.getSequence();
+                } else {
+                    producer.assign(range.getSequence(), range.getFirstOffset(), 1, range.getCount());
+                }
             }
             producer.assigned = entry.getCommittedSequence();
             producer.stored = entry.getCommittedSequence();
@@ -537,6 +539,10 @@ final class ProducerTable {
     }
 
     private static void addRanges(ProducerEntry.Builder entry, Producer producer, long last) {
+        if (producer.start > 0) {
+            // An empty range marks the start.
+            entry.addRanges(ProducerRange.newBuilder().setSequence(producer.start));
+        }
         List<Run> begun = producer.runs.stream()
                 .filter(run -> run.sequence <= last && run.records == 1)
                 .toList();

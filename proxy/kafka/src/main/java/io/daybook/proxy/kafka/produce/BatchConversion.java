@@ -54,7 +54,7 @@ final class BatchConversion {
     /** The result of a conversion. */
     sealed interface Result {}
 
-    /** The size of a valid batch whose converted records were discarded, because they needed too much memory. */
+    /** The memory that a batch needs. The caller must reserve it, and convert the batch again. */
     record Measured(long plainBytes) implements Result {}
 
     /** The append that stores a batch. It does not refer to the buffers of the request. */
@@ -88,8 +88,11 @@ final class BatchConversion {
         body.position(DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
         int size = batch.sizeInBytes();
         try (BatchDecompression source = new BatchDecompression(
-                compression(batch), body, rules.plainBytesMax(size), () -> rules.batchTooLarge(size))) {
+                compression(batch), body, rules.plainBytesMax(size), memoryBytes, () -> rules.batchTooLarge(size))) {
             return new BatchConversion(batch, source, rules, memoryBytes).encode(oldest);
+        } catch (BatchDecompression.LargeBlockException large) {
+            // The block and its converted records are in memory together.
+            return new Measured(2L * large.plainBytes());
         }
     }
 

@@ -28,6 +28,7 @@ final class BatchDecompression implements AutoCloseable {
     private final CompressionType type;
     private final ByteBuffer compressed;
     private final int bytesMax;
+    private final long blockBytesMax;
     private final Supplier<StreamException> tooLarge;
     private final boolean snappyChunks;
     private @Nullable InputStream stream;
@@ -36,11 +37,33 @@ final class BatchDecompression implements AutoCloseable {
     private long totalBytes;
     private boolean ended;
 
-    /** Borrows {@code records}. {@code tooLarge} creates the failure for more than {@code bytesMax} of output. */
-    BatchDecompression(CompressionType type, ByteBuffer records, int bytesMax, Supplier<StreamException> tooLarge) {
+    /** Reports a valid Snappy block that needs more memory than the caller has allowed. */
+    static final class LargeBlockException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final int plainBytes;
+
+        private LargeBlockException(int plainBytes) {
+            super("a Snappy block expands to %d bytes".formatted(plainBytes), null, false, false);
+            this.plainBytes = plainBytes;
+        }
+
+        int plainBytes() {
+            return plainBytes;
+        }
+    }
+
+    /**
+     * Borrows {@code records}.
+     *
+     * @param blockBytesMax the memory for a Snappy block, which can only be decompressed as a whole
+     * @param tooLarge creates the failure for more than {@code bytesMax} of output
+     */
+    BatchDecompression(CompressionType type, ByteBuffer records, int bytesMax, long blockBytesMax, Supplier<StreamException> tooLarge) {
         this.type = type;
         this.compressed = records;
         this.bytesMax = bytesMax;
+        this.blockBytesMax = Math.max(INITIAL_BYTES_MAX, blockBytesMax);
         this.tooLarge = tooLarge;
         this.snappyChunks = type == CompressionType.SNAPPY && hasSnappyHeader(records);
         if (type == CompressionType.NONE) {
@@ -58,6 +81,7 @@ final class BatchDecompression implements AutoCloseable {
      * advances its position, and may use it until the next call.
      *
      * @throws InvalidRecordException if the data is malformed
+     * @throws LargeBlockException if the caller must start again with more memory
      */
     ByteBuffer fill(int bytes) {
         try {
@@ -122,6 +146,9 @@ final class BatchDecompression implements AutoCloseable {
         count(Integer.toUnsignedLong(length));
         if (length > INITIAL_BYTES_MAX && !Snappy.isValidCompressedBuffer(block)) {
             throw new IOException("a block does not have its declared size");
+        }
+        if (length > blockBytesMax) {
+            throw new LargeBlockException(length);
         }
         ensureSpace(length);
         window.limit(window.limit() + Snappy.uncompress(block, 0, size, window.array(), window.limit()));

@@ -68,7 +68,7 @@ final class PendingProduce {
             Topic topic, PartitionProduceData data, PartitionProduceResponse result, ConversionMemory.Charge charge, ProducerOrder.Arrival arrival) {}
 
     private record Append(
-            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result, ProducerOrder.Arrival arrival) {}
+            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result, ProducerOrder.Arrival arrival, int records, boolean split) {}
 
     PendingProduce(
             KafkaRequest request, TopicCatalog topics, StreamService service, ConversionMemory memory, ProducerOrder order) {
@@ -211,7 +211,7 @@ final class PendingProduce {
         }
         CompletableFuture<AppendResult> stored =
                 session.append(batch).whenComplete((result, failure) -> charge.close());
-        appends.add(new Append(topic, session, stored, sent.result(), sent.arrival()));
+        appends.add(new Append(topic, session, stored, sent.result(), sent.arrival(), batch.records().size(), batch.records().parts().size() > 1));
         return null;
     }
 
@@ -259,12 +259,15 @@ final class PendingProduce {
             return;
         }
         append.arrival().onStored();
-        if (stored.firstOffset() < 0) {
+        if (stored.firstOffset() < 0 && !append.split()) {
             String message = "the batch is already stored, but its offsets are no longer known";
             fail(result, new ApiError(Errors.DUPLICATE_SEQUENCE_NUMBER, message));
             return;
         }
-        result.setBaseOffset(stored.firstOffset());
+        // Clients count from the base offset, so they get none if other records lie between the parts of the batch.
+        if (stored.lastOffset() - stored.firstOffset() + 1 == append.records()) {
+            result.setBaseOffset(stored.firstOffset());
+        }
         // The append time of a duplicate is not known.
         if (append.topic().logAppendTime() && !stored.duplicate()) {
             result.setLogAppendTimeMs(stored.timestamp());

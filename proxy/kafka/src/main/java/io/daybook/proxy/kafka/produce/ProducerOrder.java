@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Its sequence number repeats or precedes that of the previous batch. Clients start a retry with their oldest
  *       batch.
- *   <li>The connection has no unacknowledged batch before it, and the request has an old version. Such clients, unlike
- *       the Java client, wait for the previous leader's responses before they use a new leader. They include kafkajs,
- *       which must be spared a retry: it assigns records without a key to other partitions when it retries.
+ *   <li>The connection has no unacknowledged batch before it, and the request has an old version. This spares kafkajs
+ *       a retry, in which it would assign records without a key to other partitions. If such a client does have an
+ *       earlier batch at the previous leader, the partition later refuses that batch as out of order.
  * </ul>
  *
  * <p>Thread safety: confined to the connection's thread.

@@ -30,6 +30,7 @@ import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Crc32C;
 import org.junit.jupiter.api.Test;
@@ -169,9 +170,30 @@ class BatchConversionTest {
                 .hasMessageContaining("expands");
     }
 
+    @Test
+    void asksForMemoryBeforeItExpandsLargeSnappyBlock() throws IOException {
+        SimpleRecord[] records = new SimpleRecord[20];
+        Arrays.fill(records, new SimpleRecord(new byte[100_000]));
+        int header = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
+        ByteBuffer plain = batch(CompressionType.NONE, records).buffer();
+        byte[] block = Snappy.compress(Arrays.copyOfRange(plain.array(), header, plain.limit()));
+        ByteBuffer bytes = ByteBuffer.allocate(header + block.length)
+                .put(batch(CompressionType.SNAPPY, records).buffer().limit(header))
+                .put(block)
+                .flip();
+        MemoryRecords sent = withCorrectCrc(bytes.putInt(Records.SIZE_OFFSET, bytes.limit() - Records.LOG_OVERHEAD));
+        BatchRules rules = new BatchRules(CONFIG, 1 << 20, false, true);
+        long needed = 2L * (plain.limit() - header);
+
+        assertThat(BatchConversion.convert(sent, VERSION, rules, false, 1 << 20))
+                .isEqualTo(new BatchConversion.Measured(needed));
+        assertThat(((Converted) BatchConversion.convert(sent, VERSION, rules, false, needed)).records())
+                .hasSize(records.length);
+    }
+
     private static ByteBuffer readSnappy(ByteBuffer block, int bytesMax) {
         try (BatchDecompression source =
-                new BatchDecompression(CompressionType.SNAPPY, block, bytesMax, () -> RULES.batchTooLarge(1))) {
+                new BatchDecompression(CompressionType.SNAPPY, block, bytesMax, bytesMax, () -> RULES.batchTooLarge(1))) {
             return source.fill(bytesMax);
         }
     }

@@ -33,6 +33,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -246,6 +247,49 @@ final class ProduceHandlerTest {
 
         assertThat(client.receive().baseOffset()).isZero();
         assertThat(client.receive().baseOffset()).isEqualTo(60);
+    }
+
+    private ProduceRequestData compressedZeros(int count, int bytes) {
+        SimpleRecord[] records = Collections.nCopies(count, new SimpleRecord(new byte[bytes])).toArray(SimpleRecord[]::new);
+        return request(topic, 0, MemoryRecords.withIdempotentRecords(Compression.zstd().build(), 7, (short) 0, 0, records));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsOffsetOfResumedBatchOnlyIfItsPartsAreAdjacent(boolean interleaved) throws IOException {
+        DAYBOOK.create(topic);
+        // Leaves the same state as a proxy that fails after the first part.
+        client.call(compressedZeros(2, 1_500_000));
+        if (interleaved) {
+            client.call(plain(0, 1));
+        }
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            PartitionProduceResponse response = client.call(compressedZeros(3, 1_500_000));
+            assertThat(response.errorCode()).isZero();
+            assertThat(response.baseOffset()).isEqualTo(interleaved ? -1 : 0);
+        }
+        assertThat(client.call(idempotent(0, 3, 1)).baseOffset()).isEqualTo(interleaved ? 4 : 3);
+    }
+
+    @Test
+    @Tag("kafka")
+    void deliversRecordsAboveRecordSizeLimitToConsumerAtTail() throws IOException {
+        DAYBOOK.create(topic, EVENT_TIMES);
+        client.call(plain(0, 1));
+        List<Integer> sizes = new ArrayList<>();
+        try (var consumer = PROXIES.consumer(Map.of("auto.offset.reset", "earliest"))) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(1);
+            client.send(compressedZeros(3, 4_194_000));
+            while (sizes.size() < 3) {
+                var records = consumer.poll(Duration.ofMinutes(1));
+                assertThat(records).isNotEmpty();
+                records.forEach(record -> sizes.add(record.serializedValueSize()));
+            }
+        }
+
+        assertThat(sizes).containsExactly(4_194_000, 4_194_000, 4_194_000);
     }
 
     private void createTopic(String config, String value) throws Exception {
