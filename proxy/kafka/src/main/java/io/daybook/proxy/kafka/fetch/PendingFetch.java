@@ -294,6 +294,10 @@ final class PendingFetch {
 
     /** Returns the nanoseconds until the next check if offsets or records that exist are awaited, and otherwise 0. */
     private long waitForExisting(long now, boolean empty, boolean hasSpace) {
+        // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's records.
+        long holdNanos = empty || pauseNanos > WatermarkCheck.TIMEOUT_NANOS
+                ? WatermarkCheck.TIMEOUT_NANOS
+                : WatermarkCheck.HOLD_NANOS;
         long bytesBefore = 0;
         for (Slot slot : ranked) {
             PartitionReader reader = slot.reader;
@@ -306,7 +310,7 @@ final class PendingFetch {
                 }
                 continue;
             }
-            long nanos = reader.confirmationWaitNanos(empty ? WatermarkCheck.TIMEOUT_NANOS : WatermarkCheck.HOLD_NANOS);
+            long nanos = reader.confirmationWaitNanos(holdNanos);
             if (bytesBefore < recordBytesMax && (hasSpace || !reader.waitsForTurn())) {
                 nanos = Math.max(nanos, reader.readWaitNanos(now));
             }
