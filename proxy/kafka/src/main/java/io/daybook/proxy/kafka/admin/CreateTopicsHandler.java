@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.admin;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.Topics;
 import io.daybook.proxy.kafka.api.ApiHandler;
@@ -12,6 +13,7 @@ import io.daybook.proxy.service.TopicOperations;
 import io.daybook.stream.StreamException;
 import java.util.HashSet;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
@@ -59,7 +61,8 @@ final class CreateTopicsHandler implements ApiHandler {
                         topic -> {
                             check(request.caller(), topic, partitions);
                             return defaults.thenCompose(
-                                    config -> create(request.caller(), topic, config, data.validateOnly()));
+                                    config -> create(request.caller(), topic, config, data.validateOnly()))
+                                    .exceptionallyCompose(failure -> failAsExisting(request.caller(), topic, failure));
                         },
                         CreateTopicsHandler::failed)
                 .thenApply(results -> {
@@ -82,6 +85,17 @@ final class CreateTopicsHandler implements ApiHandler {
             throw new PolicyViolationException("one request can create at most %d partitions; split the request"
                     .formatted(REQUEST_PARTITIONS_MAX));
         }
+    }
+
+    /** Reports an existing topic rather than invalid arguments, because applications ignore only the former error. */
+    private CompletableFuture<CreatableTopicResult> failAsExisting(Caller caller, CreatableTopic topic, Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        return cause instanceof ApiException || cause instanceof StreamException.Invalid
+                ? topics.validateCreate(caller, topic.name(), 1).thenCompose(vacant -> CompletableFuture.failedFuture(cause))
+                : CompletableFuture.failedFuture(cause);
+    }
+
+    private static void checkReplicas(CreatableTopic topic) {
         if (!topic.assignments().isEmpty()) {
             checkAssignments(topic);
         }
@@ -123,6 +137,7 @@ final class CreateTopicsHandler implements ApiHandler {
 
     private CompletableFuture<CreatableTopicResult> create(
             Caller caller, CreatableTopic topic, TopicConfig defaults, boolean validateOnly) {
+        checkReplicas(topic);
         int partitions = partitions(topic);
         TopicConfig config = config(topic, defaults);
         CreatableTopicResult result = new CreatableTopicResult()

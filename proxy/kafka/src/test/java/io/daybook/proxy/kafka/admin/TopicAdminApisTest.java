@@ -194,6 +194,15 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void reportsAnExistingTopicBeforeInvalidArguments() throws Exception {
+        create(1, Map.of()).get();
+
+        assertFails(create(501, Map.of()), TopicExistsException.class);
+        assertFails(create(1, Map.of("no.such.config", "1")), TopicExistsException.class);
+        assertFails(create(new NewTopic(topic, 1, (short) 0)), TopicExistsException.class);
+    }
+
+    @Test
     void rejectsInvalidTopics() {
         assertFails(create(0, Map.of()), InvalidPartitionsException.class);
         assertFails(create(501, Map.of()), InvalidPartitionsException.class);
