@@ -30,11 +30,12 @@ final class TopicConfigFormat {
     }
 
     static StreamMetadata write(StreamMetadata partition, TopicConfig config) {
+        boolean first = TopicMetadata.partition(partition) == 0;
         // A copy of the configs in each partition could exceed the size of the transaction that creates the topic.
-        Map<String, String> declared = TopicMetadata.partition(partition) == 0 ? config.declared() : Map.of();
+        Map<String, String> declared = first ? config.declared() : Map.of();
         return TopicMetadata.configured(
                 TopicMetadata.declared(
-                        partition, declared, config.replicationFactor(), config.cleanup() == Cleanup.NONE),
+                        partition, declared, first ? config.replicationFactor() : 1, config.cleanup() == Cleanup.NONE),
                 config.effective(),
                 config.stream(),
                 switch (config.cleanup()) {

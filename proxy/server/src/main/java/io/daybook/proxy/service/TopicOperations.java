@@ -8,6 +8,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -130,11 +131,23 @@ public final class TopicOperations {
      */
     public CompletableFuture<Void> configure(
             Caller caller, String name, UnaryOperator<TopicConfig> change, boolean validateOnly) {
+        return configureFrom(caller, name, topic -> change, validateOnly);
+    }
+
+    /**
+     * Changes the configuration of a topic in a way that depends on the topic as a whole.
+     *
+     * @param plan returns the idempotent change of each partition; the operation fails if either function throws
+     * @param validateOnly whether to report the failures of partition 0 without changing anything
+     */
+    public CompletableFuture<Void> configureFrom(
+            Caller caller, String name, Function<TopicInfo, UnaryOperator<TopicConfig>> plan, boolean validateOnly) {
         return dispatcher.run(
                 caller,
                 Action.CONFIGURE,
                 name,
                 cleanup -> topics().find(name).thenCompose(topic -> {
+                    UnaryOperator<TopicConfig> change = plan.apply(topic);
                     TopicConfig next = change.apply(topic.config());
                     if (validateOnly) {
                         return CompletableFuture.<Void>completedFuture(null);

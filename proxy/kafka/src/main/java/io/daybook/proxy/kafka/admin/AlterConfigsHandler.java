@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.admin;
 
 import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.TopicInfo;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -15,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.config.ConfigDef;
@@ -96,7 +98,10 @@ final class AlterConfigsHandler implements ApiHandler {
                     return defaults.thenCompose(fallback -> alter(
                             caller,
                             resource,
-                            current -> apply(resource, deleteOthers ? resetAll(current, fallback) : current, fallback),
+                            topic -> current -> apply(
+                                    resource,
+                                    deleteOthers ? resetOthers(resource, topic.config(), current, fallback) : current,
+                                    fallback),
                             validateOnly));
                 },
                 (resource, failure) -> result(resource, AdminErrors.of(failure, Errors.INVALID_CONFIG)));
@@ -126,8 +131,8 @@ final class AlterConfigsHandler implements ApiHandler {
     }
 
     private CompletableFuture<AlterConfigsResourceResponse> alter(
-            Caller caller, AlterConfigsResource resource, UnaryOperator<TopicConfig> change, boolean validateOnly) {
-        return topics.configure(caller, resource.resourceName(), change, validateOnly)
+            Caller caller, AlterConfigsResource resource, Function<TopicInfo, UnaryOperator<TopicConfig>> plan, boolean validateOnly) {
+        return topics.configureFrom(caller, resource.resourceName(), plan, validateOnly)
                 .whenComplete((altered, failure) -> catalog.invalidate(resource.resourceName()))
                 .thenApply(altered -> result(resource, ApiError.NONE));
     }
@@ -155,12 +160,30 @@ final class AlterConfigsHandler implements ApiHandler {
         return setting.reset(current, defaults);
     }
 
-    private static TopicConfig resetAll(TopicConfig current, TopicConfig defaults) {
-        TopicConfig next = current;
+    /** Resets the configs of a partition that a request does not name. {@code first} is the config of partition 0. */
+    private static TopicConfig resetOthers(
+            AlterConfigsResource resource, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
+        TopicConfig next = partition;
         for (TopicSetting setting : TopicSettingTable.all()) {
-            next = setting.reset(next, defaults);
+            if (resource.configs().stream().noneMatch(named -> named.name().equals(setting.name()))) {
+                checkKeepsRecords(setting, first, partition, defaults);
+                next = setting.reset(next, defaults);
+            }
         }
         return next;
+    }
+
+    /** A client that omits a retention may not know of one that comes from a native client or from earlier defaults. */
+    private static void checkKeepsRecords(
+            TopicSetting setting, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
+        Object current = setting.getter().apply(partition);
+        boolean setByKafkaClient =
+                setting.declared(first).isPresent() && current.equals(setting.getter().apply(first));
+        if (!setByKafkaClient && TopicSettingTable.lowersRetention(setting, partition, defaults)) {
+            throw new StreamException.Invalid(
+                    "omitting %s would lower it from %s to the default of %s, and delete records; name it in the request"
+                            .formatted(setting.name(), current, setting.value(defaults)));
+        }
     }
 
     private static String editList(TopicSetting setting, TopicConfig config, String operand, boolean append) {

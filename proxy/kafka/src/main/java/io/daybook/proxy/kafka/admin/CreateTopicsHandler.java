@@ -11,7 +11,6 @@ import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
 import io.daybook.stream.StreamException;
-import java.util.HashSet;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -114,17 +113,10 @@ final class CreateTopicsHandler implements ApiHandler {
             throw new InvalidRequestException(
                     "with replica assignments, the number of partitions and the replication factor must be -1");
         }
-        int replicas = replicationFactor(topic);
         for (int index = 0; index < topic.assignments().size(); index++) {
-            var assignment = topic.assignments().find(index);
-            if (assignment == null
-                    || replicas < 1
-                    || replicas > Short.MAX_VALUE
-                    || assignment.brokerIds().size() != replicas
-                    || new HashSet<>(assignment.brokerIds()).size() != replicas) {
+            if (topic.assignments().find(index) == null) {
                 throw new InvalidReplicaAssignmentException(
-                        "partition %d has no valid assignment; give each partition from 0 on the same number of different brokers"
-                                .formatted(index));
+                        "partition %d has no assignment; number the partitions consecutively from 0".formatted(index));
             }
         }
     }
@@ -132,7 +124,7 @@ final class CreateTopicsHandler implements ApiHandler {
     private static int replicationFactor(CreatableTopic topic) {
         return topic.assignments().isEmpty()
                 ? Math.max(topic.replicationFactor(), 1)
-                : topic.assignments().iterator().next().brokerIds().size();
+                : ReplicaAssignments.factor(topic.assignments().stream().map(each -> each.brokerIds()).toList());
     }
 
     private CompletableFuture<CreatableTopicResult> create(

@@ -6,7 +6,10 @@ import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.TopicOperations;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigResource;
@@ -38,9 +41,8 @@ final class DescribeConfigsHandler implements ApiHandler {
         DescribeConfigsRequestData data =
                 request.message(DescribeConfigsRequest.class).data();
         CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
-        // Repetitions are dropped, because a small request could otherwise cause a very large response.
         return RequestItems.serve(
-                        data.resources().stream().distinct().toList(),
+                        merged(data.resources()),
                         resource -> describe(request.caller(), resource, defaults, data.includeSynonyms())
                                 .thenApply(configs ->
                                         result(resource, ApiError.NONE).setConfigs(configs)),
@@ -50,14 +52,32 @@ final class DescribeConfigsHandler implements ApiHandler {
                         results -> new DescribeConfigsResponse(new DescribeConfigsResponseData().setResults(results)));
     }
 
+    /** Merges the repetitions of each resource, because a small request could otherwise cause a very large response. */
+    private static Collection<DescribeConfigsResource> merged(List<DescribeConfigsResource> resources) {
+        Map<List<Object>, DescribeConfigsResource> merged = new LinkedHashMap<>();
+        for (DescribeConfigsResource resource : resources) {
+            merged.merge(List.of(resource.resourceType(), resource.resourceName()), resource.duplicate(), (first, next) -> {
+                if (requestsAll(first) || requestsAll(next)) {
+                    return first.setConfigurationKeys(null);
+                }
+                first.configurationKeys().addAll(next.configurationKeys());
+                return first;
+            });
+        }
+        return merged.values();
+    }
+
+    private static boolean requestsAll(DescribeConfigsResource resource) {
+        return resource.configurationKeys() == null || resource.configurationKeys().isEmpty();
+    }
+
     private CompletableFuture<List<DescribeConfigsResourceResult>> describe(
             Caller caller,
             DescribeConfigsResource resource,
             CompletableFuture<TopicConfig> defaults,
             boolean synonyms) {
         ConfigResource.Type type = ConfigResource.Type.forId(resource.resourceType());
-        List<String> keys = resource.configurationKeys();
-        Predicate<String> requested = name -> keys == null || keys.isEmpty() || keys.contains(name);
+        Predicate<String> requested = name -> requestsAll(resource) || resource.configurationKeys().contains(name);
         if (type == ConfigResource.Type.BROKER && broker.isSelf(resource.resourceName())) {
             return defaults.thenApply(config -> broker.describe(config, synonyms).stream()
                     .filter(entry -> requested.test(entry.name()))

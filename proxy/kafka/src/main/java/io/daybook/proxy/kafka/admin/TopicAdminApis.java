@@ -55,6 +55,7 @@ public final class TopicAdminApis {
         AlterConfigsHandler alter = new AlterConfigsHandler(topics, catalog);
         apis.add(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, alter);
         apis.add(ApiKeys.ALTER_CONFIGS, 0, 2, alter::replace);
+        apis.add(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0, new ReassignmentsHandler(topics, catalog));
         // A partition moves without copying data, so no reassignment is ever in progress.
         apis.add(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, request -> CompletableFuture.completedFuture(
                 new ListPartitionReassignmentsResponse(new ListPartitionReassignmentsResponseData().setErrorMessage(null))));

@@ -46,7 +46,7 @@ record TopicSetting(
     }
 
     /** Returns the value that a client has set, unless the stream's setting has been changed by other means since. */
-    private Optional<String> declared(TopicConfig config) {
+    Optional<String> declared(TopicConfig config) {
         return Optional.ofNullable(config.declared().get(name))
                 .filter(value -> getter.apply(apply(config, value)).equals(getter.apply(config)));
     }

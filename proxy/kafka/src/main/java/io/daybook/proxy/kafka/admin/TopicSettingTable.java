@@ -127,6 +127,16 @@ final class TopicSettingTable {
         return setting;
     }
 
+    /** Returns whether a setting is a limit of the retention, and is lower in {@code next} than in {@code current}. */
+    static boolean lowersRetention(TopicSetting setting, TopicConfig current, TopicConfig next) {
+        if (!setting.name().startsWith("retention.")) {
+            return false;
+        }
+        long before = (Long) setting.getter().apply(current);
+        long after = (Long) setting.getter().apply(next);
+        return after != NO_LIMIT && (before == NO_LIMIT || after < before);
+    }
+
     private static void add(TopicSetting setting) {
         SETTINGS.put(setting.name(), setting);
     }

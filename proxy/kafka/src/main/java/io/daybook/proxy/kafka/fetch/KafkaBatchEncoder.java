@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordCursor;
@@ -56,6 +57,7 @@ final class KafkaBatchEncoder {
         int count = 0;
         long firstTime = 0;
         long largestTime = Long.MIN_VALUE;
+        boolean hasEventTime = false;
         while (cursor.next()) {
             if (cursor.offset() < from) {
                 continue;
@@ -70,6 +72,7 @@ final class KafkaBatchEncoder {
             ensureCapacity(end);
             index = putRecord(putVarlong(index, length), cursor, time - firstTime, count);
             largestTime = Math.max(largestTime, time);
+            hasEventTime |= cursor.eventTime() != LogRecord.NO_EVENT_TIME;
             count++;
         }
         if (count > 0) {
@@ -81,7 +84,7 @@ final class KafkaBatchEncoder {
                     .put(MAGIC)
                     // The checksum, which is computed below.
                     .putInt(0)
-                    .putShort(cursor.header().eventTimes() ? 0 : LOG_APPEND_TIME)
+                    .putShort(hasEventTime ? 0 : LOG_APPEND_TIME)
                     .putInt(count - 1)
                     .putLong(firstTime)
                     .putLong(largestTime)

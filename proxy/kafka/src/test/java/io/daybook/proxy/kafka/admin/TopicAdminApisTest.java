@@ -15,6 +15,7 @@ import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
@@ -50,6 +52,7 @@ import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -361,13 +364,53 @@ final class TopicAdminApisTest {
     }
 
     @Test
-    void changesTheTimestampTypeAndBack() throws Exception {
+    void keepsTheTimestampTypeThatEachRecordWasWrittenWith() throws Exception {
         create(2, Map.of()).get();
+        TopicPartition partition = new TopicPartition(topic, 1);
+        List<String> written = new ArrayList<>();
+        List<String> read = new ArrayList<>();
 
-        for (String type : List.of("LogAppendTime", "CreateTime")) {
-            alter(OpType.SET, "message.timestamp.type", type).get();
-            assertThat(overrides()).isEqualTo(Map.of("message.timestamp.type", type));
+        try (var producer = KafkaProxies.shared().producer(Map.of());
+                var consumer = KafkaProxies.shared().consumer(Map.of("fetch.max.wait.ms", 10))) {
+            for (String type : List.of("CreateTime", "LogAppendTime", "CreateTime")) {
+                alter(OpType.SET, "message.timestamp.type", type).get();
+                assertThat(overrides()).isEqualTo(Map.of("message.timestamp.type", type));
+                long time = producer.send(new ProducerRecord<>(topic, 1, 7L, null, null, List.of())).get().timestamp();
+                assertThat(time == 7).isEqualTo(type.equals("CreateTime"));
+                written.add(type + " " + time);
+            }
+            consumer.assign(List.of(partition));
+            consumer.seek(partition, 0);
+            await().pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(each -> read.add(each.timestampType() + " " + each.timestamp()));
+                return read.size() >= written.size();
+            });
         }
+        assertThat(read).isEqualTo(written);
+    }
+
+    @Test
+    void describesARepeatedResourceOnce() throws Exception {
+        create(1, Map.of()).get();
+        DescribeConfigsRequestData request = new DescribeConfigsRequestData();
+        for (String key : List.of("retention.ms", "segment.ms")) {
+            request.resources().add(new DescribeConfigsResource()
+                    .setResourceType(resource.type().id()).setResourceName(topic).setConfigurationKeys(List.of(key)));
+        }
+
+        try (GroupConnection connection = new GroupConnection(KafkaProxies.shared().first())) {
+            var response = (DescribeConfigsResponseData) connection.send(new DescribeConfigsRequest.Builder(request), 4).data();
+            assertThat(response.results()).hasSize(1);
+            assertThat(response.results().get(0).configs()).map(each -> each.name()).containsExactly("retention.ms", "segment.ms");
+        }
+    }
+
+    @Test
+    void describesADefaultValueAsSetOnceAClientSetsIt() throws Exception {
+        create(1, Map.of("retention.bytes", "-1")).get();
+        alter(OpType.SET, "cleanup.policy", "delete").get();
+
+        assertThat(overrides()).isEqualTo(Map.of("retention.bytes", "-1", "cleanup.policy", "delete"));
     }
 
     @Test

@@ -42,7 +42,7 @@ public final class GroupClients implements AutoCloseable {
                 .join());
     }
 
-    static ConditionFactory eventually() {
+    public static ConditionFactory eventually() {
         return await().pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))

@@ -9,9 +9,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.access.Permission;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicCollection;
@@ -52,6 +56,11 @@ final class TopicVisibilityTest {
                     .get();
 
             assertThat(alice.listTopics().names().get()).containsExactly("visible");
+            assertThat(alice.alterPartitionReassignments(Map.of(
+                            new TopicPartition("hidden", 0), Optional.of(new NewPartitionReassignment(List.of(1, 2))))).all())
+                    .failsWithin(Duration.ofMinutes(1))
+                    .withThrowableThat()
+                    .withCauseInstanceOf(TopicAuthorizationException.class);
             int broker = alice.describeCluster().controller().get().id();
             assertThat(alice.describeLogDirs(List.of(broker)).allDescriptions().get().values())
                     .flatMap(directories -> directories.values())
