@@ -42,6 +42,9 @@ final class CreatePartitionsHandler implements ApiHandler {
     private CompletableFuture<CreatePartitionsTopicResult> grow(
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
         AdminErrors.checkExistingTopic(caller, Action.CREATE, topic.name());
+        if (topic.assignments() != null && !topic.assignments().isEmpty()) {
+            ReplicaAssignments.check(topic.assignments().stream().map(each -> each.brokerIds()).toList());
+        }
         return topics.grow(caller, topic.name(), topic.count(), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(grown -> result(topic, ApiError.NONE));

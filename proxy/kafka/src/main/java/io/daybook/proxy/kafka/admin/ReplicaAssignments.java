@@ -8,8 +8,14 @@ import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 final class ReplicaAssignments {
     private ReplicaAssignments() {}
 
-    /** Returns the common length of one or more lists of broker ids. Throws if there is none, or a list repeats an id. */
+    /** Checks one or more lists of broker ids, and returns their common length. */
     static int factor(List<List<Integer>> assignments) {
+        check(assignments);
+        return assignments.get(0).size();
+    }
+
+    /** Throws unless one or more lists of broker ids have the same valid length, and no list repeats an id. */
+    static void check(List<List<Integer>> assignments) {
         int factor = assignments.get(0).size();
         if (factor < 1
                 || factor > Short.MAX_VALUE
@@ -17,6 +23,5 @@ final class ReplicaAssignments {
             throw new InvalidReplicaAssignmentException(
                     "the replica assignment is not valid; give each partition the same number of different brokers");
         }
-        return factor;
     }
 }

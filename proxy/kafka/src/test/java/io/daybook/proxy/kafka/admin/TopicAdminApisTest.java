@@ -224,6 +224,15 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void rejectsAMalformedAssignmentOfNewPartitions() throws Exception {
+        create(1, Map.of()).get();
+
+        assertFails(
+                ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(2, List.of(List.of(1, 1, 1))))).all(),
+                InvalidReplicaAssignmentException.class);
+    }
+
+    @Test
     void limitsThePartitionsOfOneRequest() {
         List<NewTopic> topics = IntStream.range(0, 21)
                 .mapToObj(i -> new NewTopic(topic + i, 500, (short) 1))
