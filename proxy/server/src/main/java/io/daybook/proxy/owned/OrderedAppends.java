@@ -212,7 +212,7 @@ final class OrderedAppends implements Appends {
             sendWaiting();
         } else if (inFlight.stream().allMatch(Request::isDone)) {
             // Handle the failure only now that all later requests have completed too.
-            if (!awaitSpace() && !reroute(failure)) {
+            if (!awaitSpace(failure) && !reroute(failure)) {
                 ended = true;
                 stopForwarding();
                 inFlight.forEach(Request::completeCaller);
@@ -256,8 +256,10 @@ final class OrderedAppends implements Appends {
     }
 
     /** Sends the failed requests of a paced session again shortly, if a queue was full. Returns false otherwise. */
-    private boolean awaitSpace() {
+    private boolean awaitSpace(Throwable firstFailure) {
+        // A full queue also fails the earlier requests that have yet to reach the writer, with Closed.
         if (!paced
+                || !(firstFailure instanceof StreamException.Throttled || firstFailure instanceof StreamException.Closed)
                 || !inFlight.stream().allMatch(Request::isCertainlyNotStored)
                 || inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled)) {
             return false;

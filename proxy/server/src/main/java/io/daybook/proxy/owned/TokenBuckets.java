@@ -8,6 +8,9 @@ import java.util.TreeMap;
  * of two seconds. A request that would have to wait for more than one second is rejected, unless its caller can be
  * slowed down afterwards; see {@link #charge}.
  *
+ * <p>Such callers can overdraw a bucket by minutes. The other requests then still get half of the rate, and what they use
+ * is added to the debt.
+ *
  * <p>Thread safety: guarded by this, because a limit applies to all loops of a proxy together.
  */
 final class TokenBuckets {
@@ -17,15 +20,26 @@ final class TokenBuckets {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final long BURST_NANOS = 2_000_000_000;
     private static final long WAIT_NANOS_MAX = 1_000_000_000;
-    // Clients that reconnect instead of pausing must not lock the others out for longer than this.
+    // Clients that reconnect instead of pausing must not make the others pause for longer than this.
     private static final long DEBT_NANOS_MAX = 300_000_000_000L;
     // The fixed cost of a request, which is charged in addition to its content.
     private static final int REQUEST_BYTES = 256;
 
     private final long bytesPerSecond;
     private final Clock clock;
-    // For each key, the time at which all admitted bytes would have been sent at the configured rate.
-    private final TreeMap<String, Long> busyUntilNanos = new TreeMap<>();
+    private final TreeMap<String, Bucket> buckets = new TreeMap<>();
+
+    private static final class Bucket {
+        // When all admitted bytes would have been sent at the configured rate.
+        private long busyUntilNanos;
+        // When the bytes from reserve() would have been sent at half of that rate, but at most busyUntilNanos.
+        private long reservedUntilNanos;
+
+        Bucket(long nowNanos) {
+            this.busyUntilNanos = nowNanos;
+            this.reservedUntilNanos = nowNanos;
+        }
+    }
 
     /**
      * Creates empty buckets.
@@ -44,12 +58,14 @@ final class TokenBuckets {
     /** Charges a request, and returns the nanoseconds that it must wait. A {@link #REJECTED} one is not charged. */
     synchronized long reserve(String key, long bytes) {
         long now = clock.nanos();
-        long start = Math.max(busyUntilNanos.getOrDefault(key, now), now);
+        Bucket bucket = buckets.computeIfAbsent(key, absent -> new Bucket(now));
+        long start = Math.max(bucket.reservedUntilNanos, now);
         long wait = Math.max(0, start - now - BURST_NANOS);
         if (wait > WAIT_NANOS_MAX) {
             return REJECTED;
         }
-        busyUntilNanos.put(key, start + cost(bytes));
+        bucket.busyUntilNanos = Math.max(bucket.busyUntilNanos, now) + cost(bytes);
+        bucket.reservedUntilNanos = Math.min(start + 2 * cost(bytes), bucket.busyUntilNanos);
         return wait;
     }
 
@@ -60,16 +76,22 @@ final class TokenBuckets {
         }
         synchronized (this) {
             long now = clock.nanos();
-            long before = Math.max(0, busyUntilNanos.getOrDefault(key, now) - now);
+            Bucket bucket = buckets.computeIfAbsent(key, absent -> new Bucket(now));
+            long before = Math.max(bucket.busyUntilNanos, now) - now;
             long debt = Math.max(before, Math.min(before, DEBT_NANOS_MAX) + cost(bytes));
-            busyUntilNanos.put(key, now + debt);
+            bucket.busyUntilNanos = now + debt;
             return Math.max(0, debt - BURST_NANOS);
         }
     }
 
     /** Refunds the bytes of an admitted request that another limit has rejected. */
     synchronized void refund(String key, long bytes) {
-        busyUntilNanos.computeIfPresent(key, (same, until) -> until - cost(bytes));
+        Bucket bucket = buckets.get(key);
+        if (bucket != null) {
+            boolean atHalfRate = bucket.reservedUntilNanos < bucket.busyUntilNanos;
+            bucket.reservedUntilNanos -= atHalfRate ? 2 * cost(bytes) : cost(bytes);
+            bucket.busyUntilNanos -= cost(bytes);
+        }
     }
 
     private long cost(long bytes) {
@@ -79,7 +101,7 @@ final class TokenBuckets {
     /** Forgets the keys that are in the same state as new ones, and returns the number of remaining keys. */
     synchronized int removeIdle() {
         long now = clock.nanos();
-        busyUntilNanos.values().removeIf(until -> until <= now);
-        return busyUntilNanos.size();
+        buckets.values().removeIf(bucket -> bucket.busyUntilNanos <= now);
+        return buckets.size();
     }
 }

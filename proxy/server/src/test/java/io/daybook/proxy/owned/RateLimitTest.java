@@ -59,6 +59,37 @@ class RateLimitTest {
     }
 
     @Test
+    void sharesTheRateWithAClientThatOverdrawsIt() {
+        // This rate allows ten requests per second, and the paced client sends as much as 1,000 of them at a time.
+        TokenBuckets buckets = new TokenBuckets(10_000, loop.clock());
+        long pausedUntil = loop.clock().nanos();
+        int paced = 0;
+        for (int second = 0; second < 1_900; second++) {
+            if (loop.clock().nanos() >= pausedUntil) {
+                pausedUntil = loop.clock().nanos() + buckets.charge("key", 1_000_000);
+                paced++;
+            }
+            int admitted = 0;
+            while (buckets.reserve("key", BYTES) != TokenBuckets.REJECTED) {
+                admitted++;
+            }
+            assertThat(admitted).isBetween(4, second == 0 ? 16 : 6);
+            world.runFor(Duration.ofSeconds(1));
+        }
+        assertThat(paced).isBetween(10, 11);
+    }
+
+    @Test
+    void refundsARequestInFullWhileTheBucketIsOverdrawn() {
+        TokenBuckets buckets = new TokenBuckets(1_000, loop.clock());
+        assertThat(buckets.charge("key", 100_000)).isPositive();
+        for (int i = 0; i < 10; i++) {
+            assertThat(buckets.reserve("key", BYTES)).isZero();
+            buckets.refund("key", BYTES);
+        }
+    }
+
+    @Test
     void admitsEverythingWithoutLimit() {
         RateLimit limit = new RateLimit(new TokenBuckets(0, loop.clock()), loop);
         assertThat(offer(limit, 0, 1_000)).isZero();

@@ -35,7 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
-import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
@@ -106,6 +106,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private @Nullable Frame next;
     private long bytesInFlight;
     private boolean inputEnded;
+    private boolean leftWhileThrottled;
     private boolean closeQueued;
     private boolean countedAsUnauthenticated;
     private @Nullable Future<?> timer;
@@ -184,6 +185,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             finish(null);
         } else if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
+            leftWhileThrottled = !state.throttleTime().isZero();
             scheduleAdvance();
         } else if (event instanceof SslHandshakeCompletionEvent handshake) {
             if (!handshake.isSuccess()) {
@@ -243,10 +245,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** Starts the next request, and returns whether there was one that could start. */
     private boolean startNext() {
-        if (inFlight.size() >= (frames.isSplitting() ? PARTS_IN_FLIGHT_MAX : ServiceLimits.SESSION_APPENDS_MAX)
-                || bytesInFlight >= ServiceLimits.SESSION_BYTES_MAX
-                || !channel.isWritable()
-                || pauseIfThrottled()) {
+        if (isPipelineFull() || !channel.isWritable() || pauseIfThrottled()) {
             return false;
         }
         boolean bareToken = access.awaitsBareToken();
@@ -281,6 +280,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             finish(failure);
             return false;
         }
+    }
+
+    private boolean isPipelineFull() {
+        return inFlight.size() >= (frames.isSplitting() ? PARTS_IN_FLIGHT_MAX : ServiceLimits.SESSION_APPENDS_MAX)
+                || bytesInFlight >= ServiceLimits.SESSION_BYTES_MAX;
     }
 
     /** Returns whether the next request has to wait for a rate limit, and if so, advances again afterwards. */
@@ -324,6 +328,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             return access.authenticate(token);
         }
         Caller caller = access.caller();
+        if (leftWhileThrottled && body instanceof ProduceRequest produce && produce.acks() != 0) {
+            // The producer has timed out and retries on a new connection, so these batches would be duplicates.
+            return CompletableFuture.completedFuture(produce.getErrorResponse(Errors.REQUEST_TIMED_OUT.exception()));
+        }
         RequestContext context = new RequestContext(
                 request.header(),
                 channel.id().asLongText(),
@@ -348,9 +356,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 if (part != null && !part.isLast()) {
                     continue;
                 }
-                if (response instanceof ProduceResponse) {
-                    response.maybeSetThrottleTimeMs(
-                            (int) Math.min(Integer.MAX_VALUE, state.throttleTime().toMillis()));
+                if (request.header().apiKey() == ApiKeys.PRODUCE) {
+                    reportThrottling(response);
                 }
                 metrics.onServed(request.header().apiKey(), response, lastRequestNanos - request.startNanos());
                 if (request.bareToken()) {
@@ -365,6 +372,16 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 // The client would take the next response for the missing one.
                 cancelInFlight();
                 finish(failure);
+            }
+        }
+    }
+
+    private void reportThrottling(@Nullable AbstractResponse response) {
+        long millis = state.throttleTime().toMillis();
+        if (millis > 0) {
+            metrics.throttled.increment();
+            if (response != null) {
+                response.maybeSetThrottleTimeMs((int) Math.min(Integer.MAX_VALUE, millis));
             }
         }
     }
@@ -384,7 +401,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     private void checkTimeouts() {
         long now = now();
-        if (!frames.awaitsClient()) {
+        // Behind a full pipeline, a split request can be unfinished although all of its bytes have arrived.
+        if (!frames.awaitsClient() || isPipelineFull()) {
             incompleteSinceNanos = null;
         } else if (incompleteSinceNanos == null) {
             incompleteSinceNanos = now;

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KafkaPortMetrics {
     final Gauge connections;
+    final Counter throttled;
 
     private final Metrics metrics;
     private final Map<ApiKeys, Timer> durations = new EnumMap<>(ApiKeys.class);
@@ -29,6 +30,7 @@ final class KafkaPortMetrics {
     KafkaPortMetrics(Metrics metrics) {
         this.metrics = metrics;
         this.connections = metrics.gauge("daybook.proxy.kafka.connections");
+        this.throttled = metrics.counter("daybook.proxy.kafka.throttled");
         for (Reason reason : Reason.values()) {
             disconnects.put(reason, metrics.counter("daybook.proxy.kafka.disconnects", "reason", reason.tag()));
         }

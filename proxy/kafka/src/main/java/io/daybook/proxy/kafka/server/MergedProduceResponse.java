@@ -70,6 +70,7 @@ final class MergedProduceResponse implements AutoCloseable {
         for (PartitionProduceResponse partition : partial.partitionResponses()) {
             topic.partitionResponses().add(partition);
             charge(partition.errorMessage());
+            partition.recordErrors().forEach(error -> charge(error.batchIndexErrorMessage()));
         }
     }
 

@@ -22,9 +22,15 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -154,6 +160,31 @@ final class ProduceBackPressureTest {
             client.send(request(0, 1, 10, Compression.NONE));
         }
         assertAllStoredInOrder();
+    }
+
+    @Test
+    @Tag("kafka")
+    void servesConnectionsThatHoldAllRequestMemoryAndWaitToDecompress() throws Exception {
+        ProxyProcess proxy = start(namespace, KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(24)));
+        // The requests together exceed the 4 MiB of their budget, and so does each batch when it is decompressed.
+        byte[] value = new byte[900_000];
+        byte[] incompressible = new byte[50_000];
+        new Random(1).nextBytes(incompressible);
+        System.arraycopy(incompressible, 0, value, 0, incompressible.length);
+        SimpleRecord[] records = new SimpleRecord[10];
+        Arrays.fill(records, new SimpleRecord(0, value));
+        MemoryRecords batch = MemoryRecords.withRecords(Compression.lz4().build(), records);
+        Callable<Long> produce = () -> {
+            try (ProduceClient client = new ProduceClient(proxy)) {
+                return client.call(ProduceClient.request(TOPIC, 0, batch.slice(0, batch.sizeInBytes()))).baseOffset();
+            }
+        };
+        ExecutorService threads = Executors.newCachedThreadPool();
+        resources.push(threads::shutdown);
+
+        assertThat(threads.invokeAll(Collections.nCopies(6, produce)))
+                .extracting(offset -> offset.get())
+                .containsExactlyInAnyOrder(0L, 10L, 20L, 30L, 40L, 50L);
     }
 
     @Test

@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.kafka.server.EmbeddedConnections.Call;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.service.ServiceLimits;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -20,6 +23,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
@@ -30,6 +34,7 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class ProduceSplitterTest {
@@ -144,6 +149,63 @@ final class ProduceSplitterTest {
         assertThat(channel.config().isAutoRead()).isFalse();
         port.pass(Duration.ofSeconds(1));
         assertThat(port.calls).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 1})
+    void servesAClientThatLeftWhileThrottledOnlyIfItWillNotRetry(int acks) {
+        Duration pause = Duration.ofSeconds(40);
+        send(channel, request(9, acks, topic(1, 10)));
+        port.calls.get(0).request().connection().throttle(pause);
+        assertThat(serveParts()).hasSize(1);
+        send(channel, request(9, acks, topic(1, 10)));
+        send(channel, request(9, acks, topic(1, MANY_BATCHES)));
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        port.pass(pause);
+
+        assertThat(serveParts()).hasSize(acks == 0 ? 1 + MANY_BATCHES.length : 0);
+        assertThat(channel.isOpen()).isFalse();
+        assertThat(port.log).isEmpty();
+        assertThat(port.metric("daybook.proxy.kafka.throttled")).isOne();
+    }
+
+    @Test
+    void keepsTheConnectionWhileTheLastBatchIsSlowToStore() {
+        send(channel, request(8, 1, topic(1, ServiceLimits.REQUEST_BYTES_MAX)));
+        port.pass(ServiceLimits.REQUEST_TIMEOUT.plusSeconds(2));
+
+        assertThat(port.calls).hasSize(1);
+        assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
+    void chargesTheRecordErrorsOfAnUnfinishedRequest() {
+        send(channel, request(9, 1, topic(1, MANY_BATCHES)));
+        Call first = port.calls.get(0);
+        ProduceResponse refusal =
+                first.request().message(ProduceRequest.class).getErrorResponse(0, Errors.INVALID_RECORD.exception());
+        refusal.data().responses().iterator().next().partitionResponses().get(0)
+                .setRecordErrors(Collections.nCopies(1_000, new BatchIndexAndErrorMessage()));
+        first.response().complete(refusal);
+        port.runTasks();
+
+        assertThat(port.responses.used()).isPositive();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"68, true", "0, false"})
+    void letsOnlyRequestsWithRealBatchesAddToAnOverdraft(int batchBytes, boolean served) {
+        byte[] request = request(
+                9, 1, IntStream.range(0, 500).mapToObj(i -> topic(i, batchBytes)).toArray(TopicProduceData[]::new));
+        send(channel, Arrays.copyOf(request, request.length - 1));
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(2 * BUDGET_BYTES);
+            send(channel, new byte[] {request[request.length - 1]});
+        }
+
+        assertThat(port.calls).hasSize(served ? 1 : 0);
+        assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", "overloaded"))
+                .isEqualTo(served ? 0 : 1);
     }
 
     @Test
