@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -90,8 +91,9 @@ final class KafkaLargeRequestsTest {
         return resource;
     }
 
+    // Few senders use TLS, because encryption is slow without the optimizing compiler, which tests turn off.
     @ParameterizedTest(name = "{0} senders, heap {1}, TLS {2}")
-    @CsvSource({"20, 512m, true", "3, 128m, false"})
+    @CsvSource({"20, 512m, false", "2, 128m, true"})
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void storesAllRequestsAndKeepsServingOthers(int senders, String heap, boolean tls) throws Exception {
         DaybookProcess proxy = startProxy(heap, tls);
@@ -101,8 +103,9 @@ final class KafkaLargeRequestsTest {
         admin.createTopics(List.of(new NewTopic("large", PARTITIONS, (short) 1), new NewTopic("small", 1, (short) 1)))
                 .all()
                 .get();
-        // Every fifth partition gets records of one byte.
-        List<MemoryRecords> batches = List.of(batch(1), batch(100), batch(1_000), batch(10_000), batch(1_000_000));
+        // Small records take the most time, so only a few partitions get them.
+        List<MemoryRecords> batches = new ArrayList<>(List.of(batch(1), batch(100), batch(1_000), batch(1_000_000)));
+        batches.addAll(Collections.nCopies(PARTITIONS - batches.size(), batch(100_000)));
         byte[] request = request(batches);
         assertThat(request.length).isBetween(REQUEST_BYTES - 100_000, REQUEST_BYTES);
 
@@ -135,7 +138,7 @@ final class KafkaLargeRequestsTest {
                 .boxed()
                 .collect(Collectors.toMap(index -> new TopicPartition("large", index), index -> OffsetSpec.latest()));
         admin.listOffsets(ends).all().get().forEach((partition, end) -> {
-            MemoryRecords batch = batches.get(partition.partition() % batches.size());
+            MemoryRecords batch = batches.get(partition.partition());
             assertThat(end.offset()).isEqualTo(responses.size() * batch.firstBatch().nextOffset());
         });
         assertThat(served).isGreaterThan(1);
@@ -143,7 +146,7 @@ final class KafkaLargeRequestsTest {
     }
 
     private DaybookProcess startProxy(String heap, boolean tls) throws Exception {
-        // Use the cheap level of leak detection, because the bookies store gigabytes.
+        // Use the cheap level of leak detection, because the bookies store thousands of entries.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         String metadata = own(EmbeddedBookies.start(3)).uri().toString();
         List<String> arguments = new ArrayList<>(
@@ -188,7 +191,7 @@ final class KafkaLargeRequestsTest {
         TopicProduceData topic = new TopicProduceData().setName("large");
         for (int index = 0; index < PARTITIONS; index++) {
             topic.partitionData()
-                    .add(new PartitionProduceData().setIndex(index).setRecords(batches.get(index % batches.size())));
+                    .add(new PartitionProduceData().setIndex(index).setRecords(batches.get(index)));
         }
         ProduceRequestData data = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(120_000);
         data.topicData().add(topic);
