@@ -10,7 +10,7 @@ public enum ListedDifference {
     ADMIN_CALLS("calls for ACLs, quota changes, producer state, config resources and paged topic descriptions",
             absentCalls(".*_ACLS|ALTER_CLIENT_QUOTAS|DESCRIBE_PRODUCERS|LIST_CONFIG_RESOURCES|DESCRIBE_TOPIC_PARTITIONS")),
     REPLICA_CALLS("calls that manage replicas, leaders and controllers",
-            absentCalls("ALTER_PARTITION_REASSIGNMENTS|ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"
+            absentCalls("ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"
                     + "|UNREGISTER_BROKER|UPDATE_FEATURES")),
     LEADER_EPOCHS("no leader epochs", absentCalls("OFFSET_FOR_LEADER_EPOCH") + "|leader epoch: Kafka 0, Daybook -1"),
     SYNC("Every acknowledgement is synced", "default of flush.(ms|messages): .*"),
