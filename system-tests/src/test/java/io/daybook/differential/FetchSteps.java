@@ -1,5 +1,6 @@
 package io.daybook.differential;
 
+import io.daybook.base.exec.Awaiting;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -77,8 +78,29 @@ final class FetchSteps {
         pair.think(PAUSE_MILLIS);
         pair.read(step, (broker, seen) -> {
             var request = request(broker, offsets, partitionLimit).setMaxBytes(limit).setMaxWaitMs(waitMillis).setIsolationLevel(isolation);
-            observe(broker, broker.fetch(request, version), offsets, partitionLimit, limit, seen);
+            FetchResponseData response = broker.fetch(request, version);
+            if (broker.readsSlowly() && acceptsOffsetBeyondEnd(broker, response, offsets)) {
+                // See ListedDifference.SLOW_READ: the error comes in a later response.
+                response = Awaiting.value("OFFSET_OUT_OF_RANGE", () -> broker.fetch(request, version),
+                        later -> !acceptsOffsetBeyondEnd(broker, later, offsets));
+            }
+            observe(broker, response, offsets, partitionLimit, limit, seen);
         });
+    }
+
+    private static boolean acceptsOffsetBeyondEnd(ComparedBroker broker, FetchResponseData response, Map<PartitionModel, Integer> offsets) {
+        Map<TopicPartition, PartitionData> results = byPartition(broker, response);
+        return offsets.entrySet().stream()
+                .anyMatch(entry -> entry.getValue() > entry.getKey().end() && results.get(entry.getKey().id).errorCode() == 0);
+    }
+
+    private static Map<TopicPartition, PartitionData> byPartition(ComparedBroker broker, FetchResponseData response) {
+        Map<TopicPartition, PartitionData> results = new HashMap<>();
+        for (var topic : response.responses()) {
+            String name = broker.topicName(topic.topic(), topic.topicId());
+            topic.partitions().forEach(result -> results.put(new TopicPartition(name, result.partitionIndex()), result));
+        }
+        return results;
     }
 
     /** Follows partitions in a session, while {@code between} produces or thinks, and then misuses the session. */
@@ -135,18 +157,14 @@ final class FetchSteps {
             int partitionLimit, int limit, Observations seen) {
         seen.status("fetch", response.errorCode());
         seen.put("has a session", response.sessionId() != 0);
-        Map<TopicPartition, PartitionData> results = new HashMap<>();
-        for (var topic : response.responses()) {
-            for (PartitionData result : topic.partitions()) {
-                var id = new TopicPartition(broker.topicName(topic.topic(), topic.topicId()), result.partitionIndex());
-                if (seen.status(id, result.errorCode())) {
-                    seen.put(id + " high watermark", result.highWatermark());
-                    seen.put(id + " last stable offset", result.lastStableOffset());
-                    seen.put(id + " log start", result.logStartOffset());
-                    results.put(id, result);
-                }
+        Map<TopicPartition, PartitionData> results = byPartition(broker, response);
+        results.forEach((id, result) -> {
+            if (seen.status(id, result.errorCode())) {
+                seen.put(id + " high watermark", result.highWatermark());
+                seen.put(id + " last stable offset", result.lastStableOffset());
+                seen.put(id + " log start", result.logStartOffset());
             }
-        }
+        });
         long wanted = offsets.entrySet().stream().mapToLong(entry -> bytesNeeded(entry.getKey(), entry.getValue())).sum();
         boolean responseFits = wanted <= Math.min(limit, RESPONSE_BYTES_MAX);
         int records = 0;
@@ -156,7 +174,7 @@ final class FetchSteps {
         for (var entry : offsets.entrySet()) {
             PartitionModel partition = entry.getKey();
             PartitionData result = results.get(partition.id);
-            if (result == null) {
+            if (result == null || result.errorCode() != 0) {
                 continue;
             }
             int offset = entry.getValue();

@@ -141,6 +141,7 @@ final class ProduceSteps {
                     again.add(id);
                 } else if (seen.status(id, result.errorCode())) {
                     seen.put(id + " offset", result.baseOffset());
+                    seen.put(id + " log start in Produce", result.logStartOffset());
                     boolean duplicate = pending.stream()
                             .anyMatch(batch -> batch.partition().id.equals(id) && result.baseOffset() < batch.partition().end());
                     seen.put(id + (duplicate ? " duplicate" : "") + " has an append time", result.logAppendTimeMs() >= 0);
