@@ -88,7 +88,7 @@ final class KafkaApplicationsTest {
         produce(1, BACKLOG);
         await("has produced the backlog", KafkaApplication::isIdle);
         send("consume");
-        await("consumes", application -> application.deliveries.hasReceivedAny());
+        await("has committed some records", application -> readCommits(admin, application) > 0);
 
         KafkaProxyProcess victim = chooseVictim(admin);
         produce(10, 10 * PARTITIONS);
@@ -98,7 +98,7 @@ final class KafkaApplicationsTest {
 
         await("has produced all records", KafkaApplication::isIdle);
         await("has received all records", application -> application.deliveries.hasReceivedAll());
-        await("has committed all records", application -> hasCommittedAll(admin, application));
+        await("has committed all records", application -> readCommits(admin, application) == application.deliveries.receivedOffsets());
         for (KafkaApplication application : applications) {
             application.deliveries.checkComplete(produced);
             // Only the Java client is idempotent by default.
@@ -232,14 +232,16 @@ final class KafkaApplicationsTest {
         return broker.host() + ":" + broker.port();
     }
 
-    private static boolean hasCommittedAll(Admin admin, KafkaApplication application) throws Exception {
+    /** Reads the offsets of an application's group, and returns their sum. */
+    private static long readCommits(Admin admin, KafkaApplication application) throws Exception {
         Map<TopicPartition, OffsetAndMetadata> offsets = admin.listConsumerGroupOffsets(application.name)
                 .partitionsToOffsetAndMetadata()
                 .get();
-        return offsets.size() == PARTITIONS
-                && offsets.entrySet().stream()
-                        .allMatch(entry -> entry.getValue().offset()
-                                == application.deliveries.receivedEnd(entry.getKey().partition()));
+        // Earlier rebalances must be processed before these commits.
+        application.readOutput();
+        offsets.forEach((partition, commit) ->
+                application.deliveries.committed(partition.partition(), Math.toIntExact(commit.offset())));
+        return offsets.values().stream().mapToLong(OffsetAndMetadata::offset).sum();
     }
 
     /** Waits until a condition has held for each application, and fails as soon as any application does. */

@@ -25,6 +25,8 @@ final class KafkaDeliveries {
     private final Map<Integer, Integer> positions = new HashMap<>();
     private final Map<Integer, Integer> acknowledgedEnds = new HashMap<>();
     private final Map<Integer, Integer> flushedEnds = new HashMap<>();
+    private final Map<Integer, Integer> committedOffsets = new HashMap<>();
+    private final Map<Integer, Integer> resumeOffsets = new HashMap<>();
 
     KafkaDeliveries(String topic) {
         this.topic = topic;
@@ -48,6 +50,7 @@ final class KafkaDeliveries {
     /** Notes a rebalance, which is the only occasion on which a consumer may return to an earlier offset. */
     void assigned() {
         positions.clear();
+        resumeOffsets.putAll(committedOffsets);
     }
 
     /** Checks that the consumer skips and repeats no offset, and that an offset always has the same record. */
@@ -56,6 +59,7 @@ final class KafkaDeliveries {
         List<Integer> keys = keys(record.partition());
         assertThat(record.offset())
                 .as("%s received %s", topic, record)
+                .isGreaterThanOrEqualTo(resumeOffsets.getOrDefault(record.partition(), 0))
                 .isEqualTo(positions.getOrDefault(record.partition(), Math.min(record.offset(), keys.size())));
         positions.put(record.partition(), record.offset() + 1);
         if (record.offset() == keys.size()) {
@@ -64,16 +68,20 @@ final class KafkaDeliveries {
         checkReceived(record);
     }
 
-    boolean hasReceivedAny() {
-        return !positions.isEmpty();
+    /** Notes a stored commit. After a later rebalance, the consumer must not return to an offset before it. */
+    void committed(int partition, int offset) {
+        assertThat(offset)
+                .as("the committed offset of %s-%d", topic, partition)
+                .isGreaterThanOrEqualTo(committedOffsets.getOrDefault(partition, 0));
+        committedOffsets.put(partition, offset);
     }
 
     boolean hasReceivedAll() {
-        return acknowledgedEnds.entrySet().stream().allMatch(end -> receivedEnd(end.getKey()) >= end.getValue());
+        return acknowledgedEnds.entrySet().stream().allMatch(end -> keys(end.getKey()).size() >= end.getValue());
     }
 
-    int receivedEnd(int partition) {
-        return keys(partition).size();
+    int receivedOffsets() {
+        return receivedKeys.values().stream().mapToInt(List::size).sum();
     }
 
     /** Checks that all keys below {@code count} were acknowledged, and were received at their acknowledged offsets. */
