@@ -140,6 +140,10 @@ final class AlterConfigsHandler implements ApiHandler {
     private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
         TopicConfig next = current;
         for (AlterableConfig change : resource.configs()) {
+            // As in Kafka, deleting a config that is not set succeeds, even if its name is unknown.
+            if (change.configOperation() == OpType.DELETE.id() && !TopicSettingTable.contains(change.name())) {
+                continue;
+            }
             TopicSetting setting = TopicSettingTable.named(change.name());
             next = switch (OpType.forId(change.configOperation())) {
                 case SET -> setting.set(next, change.value());

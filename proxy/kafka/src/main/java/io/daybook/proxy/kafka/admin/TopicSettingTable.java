@@ -117,6 +117,10 @@ final class TopicSettingTable {
         return SETTINGS.values();
     }
 
+    static boolean contains(String name) {
+        return SETTINGS.containsKey(name);
+    }
+
     /** Returns a setting. Throws Invalid if Kafka has no topic config with this name. */
     static TopicSetting named(String name) {
         TopicSetting setting = SETTINGS.get(name);

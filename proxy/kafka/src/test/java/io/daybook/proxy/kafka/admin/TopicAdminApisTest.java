@@ -206,6 +206,15 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void deletingAnUnknownConfigChangesNothing() throws Exception {
+        create(1, Map.of("segment.ms", "5000")).get();
+
+        alter(OpType.DELETE, "no.such.config", null).get();
+
+        assertThat(overrides()).isEqualTo(Map.of("segment.ms", "5000"));
+    }
+
+    @Test
     void rejectsInvalidTopics() {
         assertFails(create(0, Map.of()), InvalidPartitionsException.class);
         assertFails(create(501, Map.of()), InvalidPartitionsException.class);
