@@ -48,7 +48,8 @@ export class TopicBrowser extends RecordPage {
       name,
       id: status?.id,
       head: BigInt(head),
-      tail: BigInt(tail),
+      // A bookie that lags can report an earlier tail, which would move positions back and repeat records.
+      tail: max(BigInt(tail), this.#partitions[partition]?.tail ?? 0n),
       problem: problem ?? (status ? undefined : "It has not been read yet."),
     }));
   }
@@ -57,13 +58,16 @@ export class TopicBrowser extends RecordPage {
     return this.#partitions.some(({ index, head }) => this.start[index] > head);
   }
 
-  /** Shows the newest records, again after each update. Partitions without new records need no request. */
+  /** Shows the newest records, again after each update that can change them. Partitions without new records need no request. */
   async follow() {
     const signal = this.begin();
     Object.assign(this, { live: true, newestFirst: true });
     for (let shown; !signal.aborted; await delay(TAIL_DELAY_MILLIS)) {
       if (shown === this.#partitions) continue;
+      const unchanged = shown && sameStates(shown, this.#partitions);
       shown = this.#partitions;
+      // Large records do not fit into the cache, so a needless merge would download them again.
+      if (unchanged && !this.failure && this.omitted.size === 0) continue;
       await this.showResult(() => this.#merge(false, ({ tail }) => tail, signal), signal);
     }
   }
@@ -92,9 +96,13 @@ export class TopicBrowser extends RecordPage {
     else this.#page(this.newestFirst, !this.newestFirst, this.newestFirst ? this.end : this.start);
   }
 
-  /** A partition that the position lacks is searched completely, so that none of its records is skipped. */
+  /**
+   * A partition whose offset could not be read is searched completely, so that none of its records is skipped. One that
+   * was added to the topic later has only newer records.
+   */
   #page(newestFirst, forward, position) {
-    this.load(newestFirst, (signal) => this.#merge(forward, ({ index, head, tail }) => position[index] ?? (forward ? head : tail), signal));
+    const isAdded = (index) => position.length > 0 && index >= position.length;
+    this.load(newestFirst, (signal) => this.#merge(forward, ({ index, head, tail }) => position[index] ?? (forward || isAdded(index) ? head : tail), signal));
   }
 
   /** Collects one page in either direction, starting in each partition at startOf(partition). */
@@ -105,8 +113,8 @@ export class TopicBrowser extends RecordPage {
     const batch = step * BigInt(this.filter ? Math.min(SEARCH_BATCH, share(Number(SEARCH_RECORDS_MAX))) : Math.max(BATCH_MIN, share(PAGE_SIZE)));
     // Most partitions of a large topic contribute nothing to a page, so the first read of each is small.
     const firstBatch = step * BigInt(share(PAGE_SIZE));
-    const origin = [];
-    const position = [];
+    const origin = new Array(partitions.length);
+    const position = new Array(partitions.length);
     // The timestamp of the next record of each partition that has one.
     const times = [];
     const omitted = new Map();
@@ -146,6 +154,9 @@ export class TopicBrowser extends RecordPage {
     return { searched, omitted, ...(forward ? { records, start: origin, end: position } : { records: records.toReversed(), start: position, end: origin }) };
   }
 }
+
+const sameStates = (before, after) =>
+  before.length === after.length && before.every((partition, index) => ["head", "tail", "problem"].every((field) => partition[field] === after[index][field]));
 
 /** Returns the index of the partition whose record comes next, or -1. Both directions break ties consistently. */
 const nextPartition = (times, forward) =>

@@ -5,6 +5,8 @@ import { CHARACTERS_MAX, max, min } from "./record-page.js";
 
 const RECORDS_MAX = 50000;
 const TIMESTAMPS_MAX = 100000;
+// Half of the size at which the server ends a response.
+const BATCH_CHARACTERS = 2 << 20;
 
 /** A map that drops its oldest entries when it exceeds a number of entries or a total size. */
 class BoundedMap {
@@ -36,7 +38,7 @@ class BoundedMap {
 
 /**
  * A partition is { index, name, id, head, tail }. If a record is not cached, the read also fetches its neighbours:
- * "batch" records in total, which follow it if the number is positive, and precede it if it is negative.
+ * up to "batch" records in total, which follow it if the number is positive, and precede it if it is negative.
  */
 export class TopicRecords {
   /** The number of characters that all reads have fetched. */
@@ -45,6 +47,8 @@ export class TopicRecords {
   #records = new BoundedMap(RECORDS_MAX);
   // A merge needs a timestamp of every partition, even if one record of each does not fit into the cache.
   #timestamps = new BoundedMap(TIMESTAMPS_MAX);
+  // For each partition, the number of records like those of its last response that fit into one batch.
+  #batchMax = [];
 
   async timestamp(partition, offset, batch, signal) {
     return this.#timestamps.get(`${partition.index}/${offset}`) ?? (await this.record(partition, offset, batch, signal)).timestamp;
@@ -53,7 +57,9 @@ export class TopicRecords {
   async record(partition, offset, batch, signal) {
     const cached = this.#records.get(`${partition.index}/${offset}`);
     if (cached) return cached;
-    const [from, end] = batch > 0n ? [offset, min(partition.tail, offset + batch)] : [max(partition.head, offset + 1n + batch), offset + 1n];
+    const wanted = max(batch, -batch);
+    const size = min(wanted, this.#batchMax[partition.index] ?? wanted);
+    const [from, end] = batch > 0n ? [offset, min(partition.tail, offset + size)] : [max(partition.head, offset + 1n - size), offset + 1n];
     const { records } = await this.#read(partition, { from, limit: end - from, minOffset: end }, signal);
     const found = records.find((record) => exact(record, "offset") === offset);
     if (found) return found;
@@ -72,7 +78,9 @@ export class TopicRecords {
     const page = await request(streamPath(partition, "/records", parameters), { signal });
     const records = page.records.map((record) => ({ ...record, partition: partition.index, stream: partition.name, characters: JSON.stringify(record).length }));
     const key = (record) => `${partition.index}/${exact(record, "offset")}`;
-    this.received += records.reduce((sum, record) => sum + record.characters, 0);
+    const characters = records.reduce((sum, record) => sum + record.characters, 0);
+    this.received += characters;
+    if (records.length > 0) this.#batchMax[partition.index] = BigInt(Math.ceil((records.length * BATCH_CHARACTERS) / characters));
     this.#records.addAll(records.map((record) => [key(record), record, record.characters]));
     this.#timestamps.addAll(records.map((record) => [key(record), record.timestamp, 0]));
     return { ...page, records };

@@ -64,6 +64,12 @@ public interface MetadataCache {
     CompletableFuture<Figures> figures(String name);
 
     /**
+     * Treats the given streams as if they had just been appended to. Among many open streams, {@link #figures} checks
+     * the tail of an idle one only every few minutes, which is too slow while a user waits for its records.
+     */
+    CompletableFuture<Void> markActive(List<String> names);
+
+    /**
      * What the metrics and the console show of a stream.
      *
      * @param info has at most one segment, which stands for the size of all

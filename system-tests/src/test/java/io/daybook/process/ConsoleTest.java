@@ -490,6 +490,11 @@ class ConsoleTest {
         }
     }
 
+    @Test
+    void pagesThroughPartitionsThatFailGrowOrHaveLargeRecords() throws IOException {
+        assertThat(list(script("topic-paging.js"))).isEmpty();
+    }
+
     private static void createTopic(String name, int partitions) throws Exception {
         kafka.createTopics(List.of(new NewTopic(name, partitions, (short) 1))).all().get();
     }

@@ -173,6 +173,17 @@ final class FiguresIndex implements MetadataCache.Listener {
         });
     }
 
+    /** See {@link MetadataCache#markActive}. */
+    Promise<Void> markActive(List<String> names) {
+        for (String name : names) {
+            Entry entry = byName.get(name);
+            if (entry != null) {
+                entry.movedNanos = loop.clock().nanos();
+            }
+        }
+        return loop.completed(null);
+    }
+
     private boolean isResting(Entry entry) {
         return open > OPEN_CACHED_MAX
                 && loop.clock().nanos() - entry.readNanos

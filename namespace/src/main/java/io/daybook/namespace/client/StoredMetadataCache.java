@@ -185,6 +185,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     }
 
     @Override
+    public CompletableFuture<Void> markActive(List<String> names) {
+        return lifecycle.call(() -> figures.markActive(names));
+    }
+
+    @Override
     public boolean reportsAllChanges() {
         return events.isComplete();
     }

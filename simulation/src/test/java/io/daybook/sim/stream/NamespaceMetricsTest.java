@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the metrics that the active janitor exports for streams, cursors and Kafka consumer groups. */
@@ -110,6 +111,30 @@ final class NamespaceMetricsTest {
         world.sim.runFor(Duration.ofMillis(500));
         assertThat(concurrent).allMatch(CompletableFuture::isDone);
         assertThat(cached).allMatch(CompletableFuture::isDone);
+    }
+
+    @Test
+    @Tag("kafka")
+    void checksAnIdleStreamAmongManyOnceItIsMarkedActive() {
+        List<StreamWriter> writers = IntStream.rangeClosed(0, 1_000)
+                .mapToObj(i -> {
+                    world.await(application.create("s" + i));
+                    return world.await(application.openWriter("s" + i));
+                })
+                .toList();
+        writers.forEach(writer -> world.await(writer.append(LogRecord.of("first"))));
+        MetadataCache cache = world.process("exporter").cache();
+        world.sim.runFor(Duration.ofSeconds(2));
+        world.await(cache.names()).forEach(name -> world.await(cache.figures(name)));
+        world.sim.runFor(INTERVAL);
+        world.await(cache.figures("s0"));
+        world.await(writers.get(0).append(LogRecord.of("second")));
+        world.sim.runFor(Duration.ofSeconds(2));
+        assertThat(world.await(cache.figures("s0")).info().tail()).isEqualTo(1);
+
+        world.await(cache.markActive(List.of("unknown", "s0")));
+
+        assertThat(world.await(cache.figures("s0")).info().tail()).isEqualTo(2);
     }
 
     @Test

@@ -193,7 +193,9 @@ final class StreamPages {
     Promise<TopicDetails> topic(String name, @Nullable String group) {
         return loop.adopt(namespace.open(name)).thenCompose(exists -> {
             TrackedStream first = tracker.track(name);
-            return awaitBriefly(tracker.readAll(List.of(first)))
+            List<String> known = grouping.topicOf(first).partitions().stream().map(TrackedStream::name).toList();
+            return loop.<Void>adopt(namespace.cache().markActive(known))
+                    .thenCompose(marked -> awaitBriefly(tracker.readAll(List.of(first))))
                     .thenCompose(counted -> awaitBriefly(tracker.refresh(leastRecent(grouping.topicOf(first).partitions().stream()))))
                     .thenApply(refreshed -> topicDetails(grouping.topicOf(first), group));
         });

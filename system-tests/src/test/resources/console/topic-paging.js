@@ -1,0 +1,86 @@
+// Drives a topic's browser through states that a cluster cannot produce on demand, and returns the failed checks.
+// It replaces fetch and setTimeout, so it needs a page without the console.
+return (async () => {
+  const { TopicBrowser } = await import("/console/topic-browser.js");
+  const failed = [];
+  const check = (name, ok) => ok || failed.push(name);
+  const schedule = setTimeout;
+  globalThis.setTimeout = (action) => schedule(action);
+  const turn = () => new Promise((resolve) => schedule(resolve));
+
+  let partitions;
+  let text = "";
+  let sent = 0;
+  globalThis.fetch = async (path) => {
+    const url = new URL(path, "http://localhost");
+    const [index, from, limit] = ["id", "from", "limit"].map((name) => Number(url.searchParams.get(name)));
+    const { head = 0, down } = partitions[index];
+    if (down || from < head) return { ok: false, json: async () => ({ detail: "unreadable" }) };
+    const length = Math.min(limit, Math.ceil((4 << 20) / text.length));
+    // Many records have the same time, within a partition and across partitions.
+    const records = Array.from({ length }, (unused, i) => ({ offset: from + i, timestamp: Math.floor((from + i) / 7), text }));
+    sent += length;
+    return { ok: true, text: async () => JSON.stringify({ records }) };
+  };
+
+  let browser;
+  const rows = () => partitions.map(({ head, tail }, partition) => ({ partition, head, tail, stream: { name: "t", status: { id: String(partition) } } }));
+  const shown = async () => {
+    do await turn();
+    while (browser.busy);
+    return browser.records.map(({ partition, offset }) => `${partition}/${offset}`);
+  };
+  const open = (...tails) => {
+    browser?.stop();
+    partitions = tails.map((tail) => ({ tail }));
+    browser = new TopicBrowser("0", rows(), () => {});
+    return shown();
+  };
+  const move = (method) => {
+    browser[method]();
+    return shown();
+  };
+  const rest = async (method) => {
+    const page = await move(method);
+    return page.length === 0 ? [] : [...page, ...(await rest(method))];
+  };
+  const eachOnce = (keys, count) => keys.length === count && new Set(keys).size === count;
+
+  let seen = await open(100, 0, 130, 90);
+  partitions[2].down = true;
+  seen.push(...(await move("older")), ...(await move("older")));
+  check("reports an unavailable partition", browser.omitted.has(2));
+  partitions[2].down = false;
+  check("continues a partition that has recovered", eachOnce([...seen, ...(await rest("older"))], 320));
+
+  await open(200, 200);
+  partitions[1].head = 60;
+  seen = await move("oldest");
+  browser.update(rows());
+  check("continues a truncated partition at its head", eachOnce([...seen, ...(await rest("newer"))], 340));
+
+  await open(30, 30);
+  for (const tail of [25, 30]) {
+    partitions[1].tail = tail;
+    browser.update(rows());
+    check("repeats nothing after an earlier tail", (await move("newer")).length === 0);
+  }
+
+  await open(30, 30);
+  partitions.push({ tail: 5 });
+  browser.update(rows());
+  check("finds no older records in an added partition", eachOnce(await move("older"), 10));
+  check("finds the records of an added partition", eachOnce(await rest("newer"), 55));
+
+  text = "x".repeat(1 << 20);
+  sent = 0;
+  seen = await open(100, 100);
+  check("shows most of the large records that it downloads", 2 * seen.length > sent);
+  sent = 0;
+  browser.update(rows());
+  await turn();
+  await turn();
+  check("downloads nothing while the topic is idle", sent === 0);
+  browser.stop();
+  return failed;
+})();
