@@ -59,12 +59,18 @@ final class FetchSteps {
                 int count;
                 PartitionData result;
                 do {
-                    var response = broker.fetch(request(broker, Map.of(partition, offset), LARGE_LIMIT), version);
-                    result = response.responses().get(0).partitions().get(0);
+                    var request = request(broker, Map.of(partition, offset), LARGE_LIMIT);
+                    long from = offset;
+                    // See ListedDifference.SLOW_READ. An empty response must not claim the end, however.
+                    result = Awaiting.value(
+                            "records of " + partition,
+                            () -> broker.fetch(request, version).responses().get(0).partitions().get(0),
+                            found -> FetchResponse.recordsSize(found) > 0 || found.highWatermark() <= from || !broker.readsSlowly());
                     count = checkRecords(partition, offset, result, seen);
                     offset += count;
                 } while (count > 0 && offset < result.highWatermark());
                 seen.status(partition.id, result.errorCode());
+                seen.put("high watermark", result.highWatermark());
                 seen.put("end", offset);
             });
         }
@@ -183,16 +189,21 @@ final class FetchSteps {
             if (responseFits) {
                 boolean fits = bytesNeeded(partition, offset) <= partitionLimit;
                 boolean filled = !fits && size + partition.largestBatchBytes() >= partitionLimit / 2;
-                String shortfall = "only " + count + (broker.readsSlowly() ? " after a slow read" : "");
-                seen.put(partition.id + " records", filled || offset + count == partition.end() ? "enough" : shortfall);
+                seen.put(partition.id + " records", filled || offset + count == partition.end() ? "enough" : shortfall(broker, count));
             }
             records += count;
             bytes += size;
             largestBatch = Math.max(largestBatch, partition.largestBatchBytes());
             oversized += size > partitionLimit ? 1 : 0;
         }
-        seen.put("has records", records > 0);
+        boolean exist = offsets.entrySet().stream()
+                .anyMatch(entry -> seen.succeeded(entry.getKey().id) && entry.getValue() < entry.getKey().end());
+        seen.put("total records", records > 0 || !exist ? "enough" : shortfall(broker, 0));
         seen.put("exceeds the limits by at most one batch", oversized <= 1 && bytes <= limit + largestBatch);
+    }
+
+    private static String shortfall(ComparedBroker broker, int records) {
+        return "only " + records + (broker.readsSlowly() ? " after a slow read" : "");
     }
 
     private static long bytesNeeded(PartitionModel partition, int offset) {
