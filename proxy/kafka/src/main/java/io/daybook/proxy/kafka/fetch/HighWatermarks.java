@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -47,6 +48,9 @@ final class HighWatermarks implements MetadataCache.Listener {
     /** How long a description is used if the metadata store does not report all changes. */
     private static final long UNWATCHED_AGE_NANOS = 1_000_000_000;
 
+    /** How long a fetch waits for the metadata of a stream that is not known to have changed. */
+    private static final Duration RECHECK_TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS / 2);
+
     /** How many recoveries and barriers run concurrently. Streams with waiting appends must not queue behind them. */
     private static final int LANES = 16;
 
@@ -61,11 +65,12 @@ final class HighWatermarks implements MetadataCache.Listener {
     private final StreamService service;
     private final LatestOffsets latest;
     private final Map<StreamId, Watermark> watched = new ConcurrentHashMap<>();
+    private final AtomicLong unknownChanges = new AtomicLong();
     private final ArrayDeque<CompletableFuture<?>> lanes =
             new ArrayDeque<>(Collections.nCopies(LANES, CompletableFuture.completedFuture(true)));
 
-    /** A description of a stream, with the number of reported changes and the time at which it was requested. */
-    private record Description(StreamInfo info, boolean conclusive, long changes, long nanos) {}
+    /** A description of a stream, with the numbers of reported changes and the time at which it was requested. */
+    private record Description(StreamInfo info, boolean conclusive, long changes, long unknownChanges, long nanos) {}
 
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
     HighWatermarks(ProxyComponents components, StreamService service, LatestOffsets latest) {
@@ -94,7 +99,7 @@ final class HighWatermarks implements MetadataCache.Listener {
 
     @Override
     public void onUnknownChanges() {
-        watched.keySet().forEach(this::onStreamChanged);
+        unknownChanges.incrementAndGet();
     }
 
     /** Returns the start of a turn in the next lane. The turn lasts until {@code end} completes. */
@@ -111,6 +116,7 @@ final class HighWatermarks implements MetadataCache.Listener {
         private final AtomicInteger users = new AtomicInteger();
         private final AtomicLong changes = new AtomicLong();
         private volatile @Nullable Description last;
+        private volatile boolean recheckOverdue;
         // An owner appears in the metadata before it has recovered its predecessor's records. A barrier waits for that.
         private long recoveredEpoch = -1;
 
@@ -123,9 +129,10 @@ final class HighWatermarks implements MetadataCache.Listener {
         /** Describes the stream, and keeps the result for {@link #peek}. */
         CompletableFuture<StreamInfo> describe() {
             long changesBefore = changes.get();
+            long unknownBefore = unknownChanges.get();
             long now = loop.clock().nanos();
             return service.reads().describe(stream).thenApply(info -> {
-                last = new Description(info, isConclusive(info), changesBefore, now);
+                last = new Description(info, isConclusive(info), changesBefore, unknownBefore, now);
                 return info;
             });
         }
@@ -136,7 +143,7 @@ final class HighWatermarks implements MetadataCache.Listener {
             OptionalLong own = components
                     .owned()
                     .acknowledgedTail(known == null ? stream.name() : known.info().name(), stream.id());
-            return own.isEmpty() && known != null && known.conclusive() && isCurrent(known)
+            return own.isEmpty() && known != null && isSettled(known) && (recheckOverdue || isCurrent(known))
                     ? OptionalLong.of(known.info().tail())
                     : own;
         }
@@ -146,8 +153,14 @@ final class HighWatermarks implements MetadataCache.Listener {
             return Async.on(loop, queries::next);
         }
 
+        /** Returns whether a description has the offset, unless a change was missed. */
+        private boolean isSettled(Description known) {
+            return known.conclusive() && known.changes() == changes.get();
+        }
+
         private boolean isCurrent(Description known) {
             return known.changes() == changes.get()
+                    && known.unknownChanges() == unknownChanges.get()
                     && (metadata.reportsAllChanges() || loop.clock().nanos() - known.nanos() < UNWATCHED_AGE_NANOS);
         }
 
@@ -157,9 +170,25 @@ final class HighWatermarks implements MetadataCache.Listener {
                 return loop.completed(offset.getAsLong());
             }
             Description known = last;
-            return known != null && isCurrent(known)
-                    ? askOwner(known.info(), checksLeft)
-                    : loop.<StreamInfo>adopt(describe()).thenCompose(info -> askOwner(info, checksLeft));
+            if (known != null && isCurrent(known)) {
+                return askOwner(known.info(), checksLeft);
+            }
+            Promise<StreamInfo> described = known != null && isSettled(known) ? recheck(known) : loop.adopt(describe());
+            return described.thenCompose(info -> askOwner(info, checksLeft));
+        }
+
+        /**
+         * Looks for missed changes. While the metadata store is slow, the last description applies, as during an outage.
+         * Every idle partition would otherwise have an error, for which some clients discard the whole response.
+         */
+        private Promise<StreamInfo> recheck(Description known) {
+            Promise<StreamInfo> fresh = loop.adopt(describe());
+            return Async.withTimeout(loop, RECHECK_TIMEOUT, "describing a stream", fresh.copy())
+                    .recover(TimeoutException.class, slow -> {
+                        recheckOverdue = true;
+                        fresh.onComplete(info -> recheckOverdue = false, failure -> recheckOverdue = false);
+                        return known.info();
+                    });
         }
 
         private Promise<Long> askOwner(StreamInfo info, int checksLeft) {

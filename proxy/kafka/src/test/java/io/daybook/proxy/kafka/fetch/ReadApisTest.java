@@ -35,8 +35,10 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.protocol.Errors;
@@ -556,6 +558,77 @@ class ReadApisTest {
                 }
             }
         }
+    }
+
+    @Test
+    @Tag("kafka")
+    void servesAnIdlePartitionWhileZooKeeperHangsAfterAReconnection() throws IOException {
+        MetadataUri uri = SharedCluster.uri();
+        try (SilentRelay relay = SilentRelay.to(uri.servers().get(0));
+                KafkaProxies proxies = new KafkaProxies();
+                WireClient consumer = new WireClient(proxies.start(
+                        KafkaProxies.CONFIG, new MetadataUri(List.of(relay.address()), uri.tree(), uri.root())));
+                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+            StreamWriter writer = create(namespace, topic);
+            append(writer, 2);
+            writer.close().join();
+            eventually(() -> assertThat(offsets(consumer.fetch(topic, 0))).hasSize(2));
+            assertThat(consumer.fetch(topic, 2).highWatermark()).isEqualTo(2);
+
+            relay.disconnect();
+            String later = KafkaProxies.uniqueName();
+            namespace.create(later).join();
+            Awaiting.value("the proxy has reconnected", () -> error(consumer.fetch(later, 0)), Errors.NONE::equals);
+            relay.dropResponses(true);
+            try {
+                for (int i = 0; i < 3; i++) {
+                    assertThat(consumer.fetch(topic, 2).highWatermark()).isEqualTo(2);
+                }
+                append(namespace.openWriter(topic).join(), 1);
+            } finally {
+                relay.dropResponses(false);
+                relay.disconnect();
+            }
+            Awaiting.value("the new record arrives", () -> offsets(consumer.fetch(topic, 2)), List.of(2L)::equals);
+        }
+    }
+
+    @Test
+    void replacesARecreatedTopicWithinASession() throws IOException {
+        createWith(topic, 3);
+        Uuid oldId = Topic.idOf(direct.describe(topic).join().id());
+        FetchRequestData request = fetchOf(topic, 3).setSessionEpoch(0);
+        request.topics().get(0).setTopicId(oldId);
+        client.send(request, 18);
+        int session = ((FetchResponse) client.receive()).sessionId();
+
+        client.send(fetchOf(List.of()).setSessionId(session).setSessionEpoch(1).setMaxWaitMs(LONG_WAIT_MILLIS), 18);
+        direct.delete(topic).join();
+        assertThat(client.receiveFetch()).map(ReadApisTest::error).containsExactly(Errors.UNKNOWN_TOPIC_ID);
+        createWith(topic, 5);
+        client.send(fetchOf(List.of()).setSessionId(session).setSessionEpoch(2), 18);
+        assertThat(client.receiveFetch()).map(ReadApisTest::error).containsExactly(Errors.UNKNOWN_TOPIC_ID);
+
+        request.topics().get(0).setTopicId(Topic.idOf(direct.describe(topic).join().id()));
+        request.forgottenTopicsData().add(new ForgottenTopic().setTopicId(oldId).setPartitions(List.of(0)));
+        client.send(request.setSessionId(session).setSessionEpoch(3), 18);
+        assertThat(client.receiveFetch()).map(WireClient::offsets).containsExactly(List.of(3L, 4L));
+    }
+
+    @Test
+    void repeatsRecordsWithinASessionUntilTheClientMovesOn() throws IOException {
+        createWith(topic, 2);
+        client.send(fetchOf(topic, 0).setSessionEpoch(0), 12);
+        int session = ((FetchResponse) client.receive()).sessionId();
+        FetchRequestData unchanged = fetchOf(List.of()).setSessionId(session).setSessionEpoch(1);
+        assertThat(client.fetch(unchanged)).map(WireClient::offsets).containsExactly(List.of(0L, 1L));
+        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(session).setSessionEpoch(2))).isEmpty();
+
+        producer.deleteRecords(topic, 1);
+        unchanged.setSessionEpoch(2);
+        eventually(() -> assertThat(client.fetch(unchanged.setSessionEpoch(unchanged.sessionEpoch() + 1)))
+                .map(PartitionData::logStartOffset)
+                .containsExactly(1L));
     }
 
     @Test
