@@ -95,6 +95,7 @@ public final class CallSequence {
         for (int step = 0; step < STEPS; step++) {
             if (step == restartStep) {
                 groups.asMember(() -> {
+                    groups.deleteUnused();
                     produce.produce();
                     restart.run();
                     draws.of(List.<Action>of(fetch::fetchEverything, groups::list, produce::produce)).run();

@@ -44,6 +44,7 @@ import org.apache.kafka.common.requests.OffsetFetchResponse;
 /** Sends single group requests: offsets, classic membership, and administration. */
 final class GroupSteps {
     private static final int SESSION_MILLIS = 600_000;
+    private static final List<String> NAMES = List.of("g", "team/é 1");
 
     private final BrokerPair pair;
     private final Draws draws;
@@ -57,7 +58,7 @@ final class GroupSteps {
 
     /** Draws a group and looks up its coordinator, as a client does before any other request. */
     String findGroup() throws Exception {
-        String group = draws.name(draws.of(List.of("g", "team/é 1")));
+        String group = draws.name(draws.of(NAMES));
         int version = pair.version(ApiKeys.FIND_COORDINATOR);
         var request = version < 4
                 ? new FindCoordinatorRequestData().setKey(group)
@@ -101,10 +102,23 @@ final class GroupSteps {
         });
     }
 
-    void fetchOffsets(String group) throws Exception {
+    /** Deletes the groups without members and offsets; see {@link ListedDifference#UNUSED_GROUP}. */
+    void deleteUnused() throws Exception {
+        for (String name : NAMES) {
+            String group = draws.name(name);
+            Observations result = pair.change("delete " + group + " if it is unused", (broker, seen) -> {
+                var request = new OffsetFetchRequestData().setGroupId(group).setTopics(null);
+                seen.put("topics", broker.call(request, 7, OffsetFetchResponseData.class).topics().size());
+            });
+            if (result.get("topics").equals("0")) {
+                delete(group);
+            }
+        }
+    }
+
+    private void fetchOffsets(String group) throws Exception {
         // Version 1 cannot ask for all topics.
         int version = Math.max(2, pair.version(ApiKeys.OFFSET_FETCH));
-        // With requireStable, Kafka includes the deletion of a topic's offsets that it is still writing.
         var request = new OffsetFetchRequestData().setRequireStable(version >= 7);
         if (version < 8) {
             request.setGroupId(group).setTopics(null);

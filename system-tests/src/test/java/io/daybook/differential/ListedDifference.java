@@ -31,6 +31,8 @@ public enum ListedDifference {
     SPELLING("keep their spelling", "spelling: Kafka false, Daybook FALSE"),
     OFFSETS_TOPIC("no topic `__consumer_offsets`", refused("offsets topic")),
     LOG_START("no Produce response has the log start offset", ".* log start in Produce: Kafka \\d+, Daybook -1"),
+    /** {@link GroupSteps} deletes such groups before a restart, so no observation is exempt. */
+    UNUSED_GROUP("without members and offsets can disappear", ""),
     MISSING_TIMESTAMP("record without a timestamp", "timestamp is missing: Kafka true, Daybook false"),
     /** {@link FetchSteps} applies the size limit. */
     RESPONSES("**Fetch responses are uncompressed** and have at most 8 to 55 MiB", "fetched codec: Kafka gzip, Daybook none|default of compression.type: .*");
