@@ -1,7 +1,5 @@
 package io.daybook.stream.metadata;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnknownFieldSet;
 import io.daybook.base.Internal;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
@@ -22,10 +20,6 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class TopicMetadata {
-    private static final int CONFIGS_FIELD = 6;
-    private static final int REPLICATION_FACTOR_FIELD = 7;
-    private static final int EMPTY_POLICY_FIELD = 8;
-
     private TopicMetadata() {}
 
     /** Returns the index of the stream in its topic, which is 0 for an ordinary stream. */
@@ -105,8 +99,8 @@ public final class TopicMetadata {
     /** Returns Kafka's topic configs as a client has set them. Only partition 0 has any. */
     public static Map<String, String> declaredConfigs(StreamMetadata stream) {
         Map<String, String> configs = new TreeMap<>();
-        for (ByteString config : field(stream, CONFIGS_FIELD).getLengthDelimitedList()) {
-            String[] parts = config.toStringUtf8().split("=", 2);
+        for (String config : stream.stored().getTopic().getConfigsList()) {
+            String[] parts = config.split("=", 2);
             configs.put(parts[0], parts.length > 1 ? parts[1] : "");
         }
         return configs;
@@ -114,36 +108,22 @@ public final class TopicMetadata {
 
     /** Returns the replication factor that a Kafka client has requested. Only partition 0 has one above 1. */
     public static int replicationFactor(StreamMetadata stream) {
-        return field(stream, REPLICATION_FACTOR_FIELD).getVarintList().stream().findFirst().orElse(1L).intValue();
+        return Math.max(1, stream.stored().getTopic().getReplicationFactor());
     }
 
     /** Returns whether {@code CLEANUP_COMPACT} stands for the empty policy, under which no record may be removed. */
     public static boolean hasEmptyPolicy(StreamMetadata stream) {
-        return !field(stream, EMPTY_POLICY_FIELD).getVarintList().isEmpty();
-    }
-
-    private static UnknownFieldSet.Field field(StreamMetadata stream, int number) {
-        return stream.stored().getTopic().getUnknownFields().getField(number);
+        return stream.stored().getTopic().getEmptyPolicy();
     }
 
     /** Returns the metadata with what a Kafka client has declared. */
     public static StreamMetadata declared(
             StreamMetadata stream, Map<String, String> configs, int replicationFactor, boolean emptyPolicy) {
         return changed(stream, topic -> {
-            UnknownFieldSet.Builder fields = topic.getUnknownFields().toBuilder()
-                    .clearField(CONFIGS_FIELD)
-                    .clearField(REPLICATION_FACTOR_FIELD)
-                    .clearField(EMPTY_POLICY_FIELD);
-            new TreeMap<>(configs)
-                    .forEach((name, value) ->
-                            fields.mergeLengthDelimitedField(CONFIGS_FIELD, ByteString.copyFromUtf8(name + "=" + value)));
-            if (replicationFactor > 1) {
-                fields.mergeVarintField(REPLICATION_FACTOR_FIELD, replicationFactor);
-            }
-            if (emptyPolicy) {
-                fields.mergeVarintField(EMPTY_POLICY_FIELD, 1);
-            }
-            topic.setUnknownFields(fields.build());
+            topic.clearConfigs()
+                    .setReplicationFactor(replicationFactor > 1 ? replicationFactor : 0)
+                    .setEmptyPolicy(emptyPolicy);
+            new TreeMap<>(configs).forEach((name, value) -> topic.addConfigs(name + "=" + value));
         });
     }
 
