@@ -81,7 +81,8 @@ class NamespaceBackupTest {
                 call(() -> directory.create(new StreamName("b"), StreamConfig.DEFAULT, OptionalLong.empty()));
         TopicDirectory topics = new TopicDirectory(
                 store, layout, nodes, new TopicLookups(nodes, directory, loop), node.entropy(), loop);
-        TopicConfig config = new TopicConfig(StreamConfig.DEFAULT, TopicConfig.Cleanup.DELETE).withDeclared("compression.type", "zstd");
+        TopicConfig config = new TopicConfig(StreamConfig.DEFAULT, TopicConfig.Cleanup.DELETE)
+                .withDeclared("compression.type", "zstd");
         StreamId grown = call(() -> topics.create("grown", 1, config)).id();
         StreamId dropped = call(() -> topics.create("dropped", 2, config)).id();
         change(rolled, OWNER.claim());

@@ -73,7 +73,8 @@ public final class CallSequence {
      *
      * @throws AssertionError with the seed and all steps, if a step fails or shows an unlisted difference
      */
-    public static void compare(long seed, String kafkaAddress, String daybookAddress, Restarter restarter) throws IOException {
+    public static void compare(long seed, String kafkaAddress, String daybookAddress, Restarter restarter)
+            throws IOException {
         try (var kafka = new ComparedBroker(kafkaAddress);
                 var daybook = new ComparedBroker(daybookAddress)) {
             Draws draws = new Draws(seed);
@@ -98,7 +99,8 @@ public final class CallSequence {
                     groups.deleteUnused();
                     produce.produce();
                     restart.run();
-                    draws.of(List.<Action>of(fetch::fetchEverything, groups::list, produce::produce)).run();
+                    draws.of(List.<Action>of(fetch::fetchEverything, groups::list, produce::produce))
+                            .run();
                     fetch.fetchEverything();
                 });
             }

@@ -39,8 +39,12 @@ final class ClientSteps {
                 List<Future<RecordMetadata>> results = new ArrayList<>();
                 for (SimpleRecord sent : records) {
                     results.add(producer.send(new ProducerRecord<>(
-                            partition.id.topic(), partition.id.partition(), sent.timestamp(), sent.key().duplicate(),
-                            sent.value() == null ? null : sent.value().duplicate(), List.of(sent.headers()))));
+                            partition.id.topic(),
+                            partition.id.partition(),
+                            sent.timestamp(),
+                            sent.key().duplicate(),
+                            sent.value() == null ? null : sent.value().duplicate(),
+                            List.of(sent.headers()))));
                 }
                 for (int i = 0; i < results.size(); i++) {
                     seen.put("offset of record " + i, results.get(i).get().offset());
@@ -57,26 +61,38 @@ final class ClientSteps {
         int limit = draws.of(List.of(30_000, 1 << 20));
         pair.change("KafkaConsumer %s protocol=%s limit=%s".formatted(topic, protocol, limit), (broker, seen) -> {
             Map<String, Object> config = Map.of(
-                    "bootstrap.servers", broker.address(),
-                    "group.id", group,
-                    "group.protocol", protocol,
-                    "auto.offset.reset", "earliest",
-                    "enable.auto.commit", false,
-                    "fetch.max.wait.ms", 50,
-                    "max.partition.fetch.bytes", limit);
+                    "bootstrap.servers",
+                    broker.address(),
+                    "group.id",
+                    group,
+                    "group.protocol",
+                    protocol,
+                    "auto.offset.reset",
+                    "earliest",
+                    "enable.auto.commit",
+                    false,
+                    "fetch.max.wait.ms",
+                    50,
+                    "max.partition.fetch.bytes",
+                    limit);
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.subscribe(List.of(topic));
                 Map<Integer, List<Integer>> hashes = new TreeMap<>();
                 Awaiting.until("the consumer reaches the end of " + topic, () -> {
                     for (var received : consumer.poll(Duration.ofMillis(50))) {
                         hashes.computeIfAbsent(received.partition(), index -> new ArrayList<>())
-                                .add(Objects.hash(received.offset(), Arrays.hashCode(received.key()), Arrays.hashCode(received.value())));
+                                .add(Objects.hash(
+                                        received.offset(),
+                                        Arrays.hashCode(received.key()),
+                                        Arrays.hashCode(received.value())));
                     }
-                    return topics.partitionsOf(topic).stream().allMatch(partition ->
-                            consumer.assignment().contains(partition.id) && consumer.position(partition.id) == partition.end());
+                    return topics.partitionsOf(topic).stream()
+                            .allMatch(partition -> consumer.assignment().contains(partition.id)
+                                    && consumer.position(partition.id) == partition.end());
                 });
                 consumer.commitSync();
-                hashes.forEach((index, all) -> seen.put("partition " + index, all.size() + " records, hash " + all.hashCode()));
+                hashes.forEach((index, all) ->
+                        seen.put("partition " + index, all.size() + " records, hash " + all.hashCode()));
             }
         });
     }

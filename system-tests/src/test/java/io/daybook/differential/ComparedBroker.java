@@ -87,7 +87,12 @@ final class ComparedBroker implements AutoCloseable {
     void learnTopicId(String topic) {
         var request = new MetadataRequestData().setAllowAutoTopicCreation(false);
         request.topics().add(new MetadataRequestTopic().setName(topic));
-        topicIds.put(topic, call(request, 12, MetadataResponseData.class).topics().find(topic).topicId());
+        topicIds.put(
+                topic,
+                call(request, 12, MetadataResponseData.class)
+                        .topics()
+                        .find(topic)
+                        .topicId());
     }
 
     long producerId() {

@@ -69,7 +69,9 @@ final class ConfigSteps {
             configs.remove("message.timestamp.type", "LogAppendTime");
             var request = TopicSteps.creation(topic, draws.between(1, 3), 1, configs);
             result = pair.changeMetadata(request.toString(), (broker, seen) -> {
-                var created = broker.call(request, 7, CreateTopicsResponseData.class).topics().find(topic);
+                var created = broker.call(request, 7, CreateTopicsResponseData.class)
+                        .topics()
+                        .find(topic);
                 if (seen.status(topic, created.errorCode())) {
                     created.configs().stream()
                             .filter(config -> config.configSource() == SET_ON_TOPIC)
@@ -81,26 +83,32 @@ final class ConfigSteps {
     }
 
     void replace() throws Exception {
-        var resource = new AlterConfigsRequestData.AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
+        var resource = new AlterConfigsRequestData.AlterConfigsResource()
+                .setResourceType(TOPIC_RESOURCE)
+                .setResourceName(topic);
         Map<String, String> configs = someConfigs();
-        configs.forEach((name, value) ->
-                resource.configs().add(new AlterConfigsRequestData.AlterableConfig().setName(name).setValue(value)));
+        configs.forEach((name, value) -> resource.configs()
+                .add(new AlterConfigsRequestData.AlterableConfig().setName(name).setValue(value)));
         var request = new AlterConfigsRequestData().setValidateOnly(draws.oneIn(6));
         request.resources().add(resource);
         int version = pair.version(ApiKeys.ALTER_CONFIGS);
-        pair.changeMetadata("AlterConfigs v%s %s validateOnly=%s".formatted(version, configs, request.validateOnly()), (broker, seen) -> {
-            var response = broker.call(request, version, AlterConfigsResponseData.class);
-            seen.status(topic, response.responses().get(0).errorCode());
-        });
+        pair.changeMetadata(
+                "AlterConfigs v%s %s validateOnly=%s".formatted(version, configs, request.validateOnly()),
+                (broker, seen) -> {
+                    var response = broker.call(request, version, AlterConfigsResponseData.class);
+                    seen.status(topic, response.responses().get(0).errorCode());
+                });
         describe();
     }
 
     void alter() throws Exception {
-        var resource = new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
+        var resource =
+                new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
         someConfigs().forEach((name, value) -> {
             // The operations are set, delete, append and subtract. The last two are valid only for lists.
             int operation = name.equals("cleanup.policy") || draws.oneIn(4) ? draws.between(0, 3) : 0;
-            resource.configs().add(new AlterableConfig().setName(name).setValue(value).setConfigOperation((byte) operation));
+            resource.configs()
+                    .add(new AlterableConfig().setName(name).setValue(value).setConfigOperation((byte) operation));
         });
         var request = new IncrementalAlterConfigsRequestData().setValidateOnly(draws.oneIn(6));
         request.resources().add(resource);
@@ -126,10 +134,13 @@ final class ConfigSteps {
 
     static DescribeConfigsResult configsOf(ComparedBroker broker, String topic, int version) {
         var request = new DescribeConfigsRequestData();
-        request.resources().add(new DescribeConfigsResource()
-                .setResourceType(TOPIC_RESOURCE)
-                .setResourceName(topic)
-                .setConfigurationKeys(null));
-        return broker.call(request, version, DescribeConfigsResponseData.class).results().get(0);
+        request.resources()
+                .add(new DescribeConfigsResource()
+                        .setResourceType(TOPIC_RESOURCE)
+                        .setResourceName(topic)
+                        .setConfigurationKeys(null));
+        return broker.call(request, version, DescribeConfigsResponseData.class)
+                .results()
+                .get(0);
     }
 }

@@ -65,7 +65,10 @@ final class Draws {
             byte[] key = keyed ? bytes(between(0, 12)) : null;
             byte[] value = compressible ? new byte[valueBytes] : bytes(valueBytes);
             Header[] headers = new Header[between(0, 2)];
-            Arrays.setAll(headers, index -> new RecordHeader(of(List.of("", "a", "é")), oneIn(4) && nullHeaders ? null : bytes(index)));
+            Arrays.setAll(
+                    headers,
+                    index ->
+                            new RecordHeader(of(List.of("", "a", "é")), oneIn(4) && nullHeaders ? null : bytes(index)));
             records.add(new SimpleRecord(timestamp(), key, oneIn(12) ? null : value, headers));
         }
         return records;

@@ -61,32 +61,55 @@ public final class EdgeCases {
     }
 
     private void capabilities() throws Exception {
-        pair.read("ApiVersions", (broker, seen) -> broker.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
-                .apiKeys()
-                .forEach(api -> seen.put("call " + ApiKeys.forId(api.apiKey()), "offered")));
+        pair.read(
+                "ApiVersions",
+                (broker, seen) -> broker.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
+                        .apiKeys()
+                        .forEach(api -> seen.put("call " + ApiKeys.forId(api.apiKey()), "offered")));
         String topic = newPartition(Map.of()).id.topic();
-        pair.read("topic defaults", (broker, seen) -> ConfigSteps.configsOf(broker, topic, 4).configs().forEach(config -> {
-            seen.put("default of " + config.name(), config.value());
-            seen.put("type of " + config.name(), config.configType());
-        }));
+        pair.read(
+                "topic defaults",
+                (broker, seen) -> ConfigSteps.configsOf(broker, topic, 4)
+                        .configs()
+                        .forEach(config -> {
+                            seen.put("default of " + config.name(), config.value());
+                            seen.put("type of " + config.name(), config.configType());
+                        }));
         String spelled = newPartition(Map.of("preallocate", "FALSE")).id.topic();
-        pair.read("spelling", (broker, seen) -> ConfigSteps.configsOf(broker, spelled, 4).configs().stream()
-                .filter(config -> config.name().equals("preallocate"))
-                .forEach(config -> seen.put("spelling", config.value())));
+        pair.read(
+                "spelling",
+                (broker, seen) -> ConfigSteps.configsOf(broker, spelled, 4).configs().stream()
+                        .filter(config -> config.name().equals("preallocate"))
+                        .forEach(config -> seen.put("spelling", config.value())));
         pair.read("offsets topic", (broker, seen) -> {
             var find = new FindCoordinatorRequestData().setKey("any");
-            seen.status("coordinator", broker.call(find, 3, FindCoordinatorResponseData.class).errorCode());
-            seen.status("offsets topic", ConfigSteps.configsOf(broker, "__consumer_offsets", 4).errorCode());
+            seen.status(
+                    "coordinator",
+                    broker.call(find, 3, FindCoordinatorResponseData.class).errorCode());
+            seen.status(
+                    "offsets topic",
+                    ConfigSteps.configsOf(broker, "__consumer_offsets", 4).errorCode());
         });
         pair.read("broker configs", (broker, seen) -> {
-            int node = broker.call(new MetadataRequestData(), 12, MetadataResponseData.class).controllerId();
+            int node = broker.call(new MetadataRequestData(), 12, MetadataResponseData.class)
+                    .controllerId();
             var request = new DescribeConfigsRequestData();
-            request.resources().add(new DescribeConfigsResource()
-                    .setResourceType(BROKER_RESOURCE)
-                    .setResourceName(Integer.toString(node))
-                    .setConfigurationKeys(List.of("num.partitions", "auto.create.topics.enable", "delete.topic.enable",
-                            "message.max.bytes", "socket.request.max.bytes", "offsets.retention.minutes", "log.cleanup.policy")));
-            broker.call(request, 4, DescribeConfigsResponseData.class).results().get(0).configs()
+            request.resources()
+                    .add(new DescribeConfigsResource()
+                            .setResourceType(BROKER_RESOURCE)
+                            .setResourceName(Integer.toString(node))
+                            .setConfigurationKeys(List.of(
+                                    "num.partitions",
+                                    "auto.create.topics.enable",
+                                    "delete.topic.enable",
+                                    "message.max.bytes",
+                                    "socket.request.max.bytes",
+                                    "offsets.retention.minutes",
+                                    "log.cleanup.policy")));
+            broker.call(request, 4, DescribeConfigsResponseData.class)
+                    .results()
+                    .get(0)
+                    .configs()
                     .forEach(config -> seen.put("broker's " + config.name(), config.value()));
         });
     }
@@ -99,18 +122,26 @@ public final class EdgeCases {
         validate("small segments", TopicSteps.creation(name, 1, 1, Map.of("segment.bytes", "100000")));
         validate("no in-sync replica", TopicSteps.creation(name, 1, 1, Map.of("min.insync.replicas", "0")));
         pair.read("replica assignment", (broker, seen) -> {
-            int node = broker.call(new MetadataRequestData(), 12, MetadataResponseData.class).controllerId();
+            int node = broker.call(new MetadataRequestData(), 12, MetadataResponseData.class)
+                    .controllerId();
             var request = TopicSteps.creation(name, -1, -1, Map.of()).setValidateOnly(true);
             request.topics().find(name).assignments().add(new CreatableReplicaAssignment().setBrokerIds(List.of(node)));
-            seen.status("replica assignment", broker.call(request, 7, CreateTopicsResponseData.class).topics().find(name).errorCode());
+            seen.status(
+                    "replica assignment",
+                    broker.call(request, 7, CreateTopicsResponseData.class)
+                            .topics()
+                            .find(name)
+                            .errorCode());
         });
     }
 
     private void validate(String name, CreateTopicsRequestData request) throws Exception {
         request.setValidateOnly(true);
-        pair.read(name, (broker, seen) -> broker.call(request, 7, CreateTopicsResponseData.class)
-                .topics()
-                .forEach(topic -> seen.status(name, topic.errorCode())));
+        pair.read(
+                name,
+                (broker, seen) -> broker.call(request, 7, CreateTopicsResponseData.class)
+                        .topics()
+                        .forEach(topic -> seen.status(name, topic.errorCode())));
     }
 
     private void batches() throws Exception {
@@ -119,11 +150,19 @@ public final class EdgeCases {
         PartitionModel used = newPartition(Map.of());
         produce("first record", used, small, "none", -1);
         produce("unknown producer", used, small, "none", 5);
-        pair.read("acks=2", (broker, seen) -> ProduceSteps.deliver(
-                broker, 9, 2, List.of(new ProduceSteps.SentBatch(used, List.of(small), "none", 0, -1, false)), seen));
+        pair.read(
+                "acks=2",
+                (broker, seen) -> ProduceSteps.deliver(
+                        broker,
+                        9,
+                        2,
+                        List.of(new ProduceSteps.SentBatch(used, List.of(small), "none", 0, -1, false)),
+                        seen));
         produce("future timestamp", newPartition(Map.of()), new SimpleRecord(100 * TIMESTAMP, new byte[1]), "none", -1);
         PartitionModel limited = newPartition(Map.of("max.message.bytes", "1000"));
-        produce("large batch of small records", new ProduceSteps.SentBatch(limited, Collections.nCopies(500, small), "none", 0, -1, false));
+        produce(
+                "large batch of small records",
+                new ProduceSteps.SentBatch(limited, Collections.nCopies(500, small), "none", 0, -1, false));
         produce("3 MiB record", newPartition(Map.of()), new SimpleRecord(TIMESTAMP, new byte[3 << 20]), "zstd", -1);
         produce("9 MiB record", newPartition(Map.of()), new SimpleRecord(TIMESTAMP, new byte[9 << 20]), "zstd", -1);
     }
@@ -132,23 +171,37 @@ public final class EdgeCases {
         PartitionModel partition = newPartition(Map.of("cleanup.policy", "compact"));
         produce("no timestamp", partition, new SimpleRecord(-1, new byte[1], new byte[1]), "gzip", -1);
         pair.read("fetched batch", (broker, seen) -> {
-            var response = broker.call(FetchSteps.request(broker, Map.of(partition, 0), 1 << 20), 12, FetchResponseData.class);
-            for (var batch : FetchResponse.recordsOrFail(response.responses().get(0).partitions().get(0)).batches()) {
+            var response =
+                    broker.call(FetchSteps.request(broker, Map.of(partition, 0), 1 << 20), 12, FetchResponseData.class);
+            for (var batch : FetchResponse.recordsOrFail(
+                            response.responses().get(0).partitions().get(0))
+                    .batches()) {
                 seen.put("fetched codec", batch.compressionType());
                 seen.put("leader epoch", batch.partitionLeaderEpoch());
                 seen.put("timestamp is missing", batch.maxTimestamp() < 0);
             }
         });
-        pair.read("DeleteRecords", (broker, seen) ->
-                seen.status("truncating a compacted topic", OffsetSteps.delete(broker, partition.id, 1, 2).errorCode()));
+        pair.read(
+                "DeleteRecords",
+                (broker, seen) -> seen.status(
+                        "truncating a compacted topic",
+                        OffsetSteps.delete(broker, partition.id, 1, 2).errorCode()));
     }
 
     private void appendTime() throws Exception {
         PartitionModel partition = newPartition(Map.of("message.timestamp.type", "LogAppendTime"));
         Header[] headers = {new RecordHeader("empty", null)};
-        produce("null header value", partition, new SimpleRecord(TIMESTAMP, new byte[1], new byte[1], headers), "none", -1);
-        var resource = new AlterConfigsResource().setResourceType(ConfigSteps.TOPIC_RESOURCE).setResourceName(partition.id.topic());
-        resource.configs().add(new AlterableConfig().setName("message.timestamp.type").setValue("CreateTime"));
+        produce(
+                "null header value",
+                partition,
+                new SimpleRecord(TIMESTAMP, new byte[1], new byte[1], headers),
+                "none",
+                -1);
+        var resource = new AlterConfigsResource()
+                .setResourceType(ConfigSteps.TOPIC_RESOURCE)
+                .setResourceName(partition.id.topic());
+        resource.configs()
+                .add(new AlterableConfig().setName("message.timestamp.type").setValue("CreateTime"));
         var request = new IncrementalAlterConfigsRequestData();
         request.resources().add(resource);
         pair.read("change to CreateTime", (broker, seen) -> {
@@ -157,7 +210,8 @@ public final class EdgeCases {
         });
     }
 
-    private void produce(String name, PartitionModel partition, SimpleRecord sent, String codec, int sequence) throws Exception {
+    private void produce(String name, PartitionModel partition, SimpleRecord sent, String codec, int sequence)
+            throws Exception {
         produce(name, new ProduceSteps.SentBatch(partition, List.of(sent), codec, 0, sequence, false));
     }
 
@@ -172,8 +226,14 @@ public final class EdgeCases {
     private PartitionModel newPartition(Map<String, String> configs) throws Exception {
         String topic = draws.name("edge" + topics++);
         var request = TopicSteps.creation(topic, 1, 1, configs);
-        pair.changeMetadata("CreateTopics " + topic, (broker, seen) ->
-                seen.status(topic, broker.call(request, 7, CreateTopicsResponseData.class).topics().find(topic).errorCode()));
+        pair.changeMetadata(
+                "CreateTopics " + topic,
+                (broker, seen) -> seen.status(
+                        topic,
+                        broker.call(request, 7, CreateTopicsResponseData.class)
+                                .topics()
+                                .find(topic)
+                                .errorCode()));
         return new PartitionModel(topic, 0, configs);
     }
 }

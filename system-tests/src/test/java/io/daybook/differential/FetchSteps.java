@@ -44,11 +44,16 @@ final class FetchSteps {
     void fetch() throws Exception {
         Map<PartitionModel, Integer> offsets = new LinkedHashMap<>();
         for (PartitionModel partition : topics.somePartitions(24)) {
-            offsets.put(partition, draws.oneIn(25)
-                    ? draws.of(List.of(partition.start - 1, partition.end() + 1))
-                    : draws.between(partition.start, partition.end()));
+            offsets.put(
+                    partition,
+                    draws.oneIn(25)
+                            ? draws.of(List.of(partition.start - 1, partition.end() + 1))
+                            : draws.between(partition.start, partition.end()));
         }
-        fetch(offsets, draws.of(List.of(1, 5_000, 300_000, 1 << 20, LARGE_LIMIT)), draws.of(List.of(1, 400_000, LARGE_LIMIT, LARGE_LIMIT)));
+        fetch(
+                offsets,
+                draws.of(List.of(1, 5_000, 300_000, 1 << 20, LARGE_LIMIT)),
+                draws.of(List.of(1, 400_000, LARGE_LIMIT, LARGE_LIMIT)));
     }
 
     void fetchEverything() throws Exception {
@@ -64,8 +69,14 @@ final class FetchSteps {
                     // See ListedDifference.SLOW_READ. An empty response must not claim the end, however.
                     result = Awaiting.value(
                             "records of " + partition,
-                            () -> broker.fetch(request, version).responses().get(0).partitions().get(0),
-                            found -> FetchResponse.recordsSize(found) > 0 || found.highWatermark() <= from || !broker.readsSlowly());
+                            () -> broker.fetch(request, version)
+                                    .responses()
+                                    .get(0)
+                                    .partitions()
+                                    .get(0),
+                            found -> FetchResponse.recordsSize(found) > 0
+                                    || found.highWatermark() <= from
+                                    || !broker.readsSlowly());
                     count = checkRecords(partition, offset, result, seen);
                     offset += count;
                 } while (count > 0 && offset < result.highWatermark());
@@ -80,31 +91,40 @@ final class FetchSteps {
         int version = pair.version(ApiKeys.FETCH);
         int waitMillis = draws.of(List.of(0, 10, 50));
         byte isolation = (byte) draws.between(0, 1);
-        String step = "Fetch v%s wait=%s limits=%s/%s %s".formatted(version, waitMillis, partitionLimit, limit, offsets);
+        String step =
+                "Fetch v%s wait=%s limits=%s/%s %s".formatted(version, waitMillis, partitionLimit, limit, offsets);
         pair.think(PAUSE_MILLIS);
         pair.read(step, (broker, seen) -> {
-            var request = request(broker, offsets, partitionLimit).setMaxBytes(limit).setMaxWaitMs(waitMillis).setIsolationLevel(isolation);
+            var request = request(broker, offsets, partitionLimit)
+                    .setMaxBytes(limit)
+                    .setMaxWaitMs(waitMillis)
+                    .setIsolationLevel(isolation);
             FetchResponseData response = broker.fetch(request, version);
             if (broker.readsSlowly() && acceptsOffsetBeyondEnd(broker, response, offsets)) {
                 // See ListedDifference.SLOW_READ: the error comes in a later response.
-                response = Awaiting.value("OFFSET_OUT_OF_RANGE", () -> broker.fetch(request, version),
+                response = Awaiting.value(
+                        "OFFSET_OUT_OF_RANGE",
+                        () -> broker.fetch(request, version),
                         later -> !acceptsOffsetBeyondEnd(broker, later, offsets));
             }
             observe(broker, response, offsets, partitionLimit, limit, seen);
         });
     }
 
-    private static boolean acceptsOffsetBeyondEnd(ComparedBroker broker, FetchResponseData response, Map<PartitionModel, Integer> offsets) {
+    private static boolean acceptsOffsetBeyondEnd(
+            ComparedBroker broker, FetchResponseData response, Map<PartitionModel, Integer> offsets) {
         Map<TopicPartition, PartitionData> results = byPartition(broker, response);
         return offsets.entrySet().stream()
-                .anyMatch(entry -> entry.getValue() > entry.getKey().end() && results.get(entry.getKey().id).errorCode() == 0);
+                .anyMatch(entry -> entry.getValue() > entry.getKey().end()
+                        && results.get(entry.getKey().id).errorCode() == 0);
     }
 
     private static Map<TopicPartition, PartitionData> byPartition(ComparedBroker broker, FetchResponseData response) {
         Map<TopicPartition, PartitionData> results = new HashMap<>();
         for (var topic : response.responses()) {
             String name = broker.topicName(topic.topic(), topic.topicId());
-            topic.partitions().forEach(result -> results.put(new TopicPartition(name, result.partitionIndex()), result));
+            topic.partitions()
+                    .forEach(result -> results.put(new TopicPartition(name, result.partitionIndex()), result));
         }
         return results;
     }
@@ -122,16 +142,20 @@ final class FetchSteps {
             forgotten.forEach(offsets::remove);
             forgotten.forEach(moved::remove);
             pair.think(PAUSE_MILLIS);
-            pair.read("Fetch v%s epoch=%s %s forget=%s".formatted(version, epoch, offsets, forgotten), (broker, seen) -> {
-                var request = request(broker, moved, LARGE_LIMIT).setSessionId(sessions.getOrDefault(broker, 0)).setSessionEpoch(epoch);
-                forgotten.forEach(partition -> request.forgottenTopicsData().add(new ForgottenTopic()
-                        .setTopic(partition.id.topic())
-                        .setTopicId(broker.topicId(partition.id.topic()))
-                        .setPartitions(List.of(partition.id.partition()))));
-                var response = broker.fetch(request, version);
-                sessions.putIfAbsent(broker, response.sessionId());
-                observe(broker, response, offsets, LARGE_LIMIT, LARGE_LIMIT, seen);
-            });
+            pair.read(
+                    "Fetch v%s epoch=%s %s forget=%s".formatted(version, epoch, offsets, forgotten), (broker, seen) -> {
+                        var request = request(broker, moved, LARGE_LIMIT)
+                                .setSessionId(sessions.getOrDefault(broker, 0))
+                                .setSessionEpoch(epoch);
+                        forgotten.forEach(partition -> request.forgottenTopicsData()
+                                .add(new ForgottenTopic()
+                                        .setTopic(partition.id.topic())
+                                        .setTopicId(broker.topicId(partition.id.topic()))
+                                        .setPartitions(List.of(partition.id.partition()))));
+                        var response = broker.fetch(request, version);
+                        sessions.putIfAbsent(broker, response.sessionId());
+                        observe(broker, response, offsets, LARGE_LIMIT, LARGE_LIMIT, seen);
+                    });
             moved.clear();
             offsets.forEach((partition, offset) -> {
                 if (offset != partition.end()) {
@@ -144,23 +168,36 @@ final class FetchSteps {
         // A wrong epoch, the end of the session, and a request after its end.
         for (int epoch : List.of(99, -1, 4)) {
             pair.read("Fetch v%s epoch=%s".formatted(version, epoch), (broker, seen) -> {
-                var request = new FetchRequestData().setSessionId(sessions.get(broker)).setSessionEpoch(epoch);
-                seen.status("session", broker.call(request, version, FetchResponseData.class).errorCode());
+                var request = new FetchRequestData()
+                        .setSessionId(sessions.get(broker))
+                        .setSessionEpoch(epoch);
+                seen.status(
+                        "session",
+                        broker.call(request, version, FetchResponseData.class).errorCode());
             });
         }
     }
 
     static FetchRequestData request(ComparedBroker broker, Map<PartitionModel, Integer> offsets, int partitionLimit) {
         Map<String, FetchTopic> byTopic = new LinkedHashMap<>();
-        offsets.forEach((partition, offset) -> byTopic
-                .computeIfAbsent(partition.id.topic(), name -> new FetchTopic().setTopic(name).setTopicId(broker.topicId(name)))
+        offsets.forEach((partition, offset) -> byTopic.computeIfAbsent(
+                        partition.id.topic(),
+                        name -> new FetchTopic().setTopic(name).setTopicId(broker.topicId(name)))
                 .partitions()
-                .add(new FetchPartition().setPartition(partition.id.partition()).setFetchOffset(offset).setPartitionMaxBytes(partitionLimit)));
+                .add(new FetchPartition()
+                        .setPartition(partition.id.partition())
+                        .setFetchOffset(offset)
+                        .setPartitionMaxBytes(partitionLimit)));
         return new FetchRequestData().setMinBytes(1).setMaxBytes(LARGE_LIMIT).setTopics(List.copyOf(byTopic.values()));
     }
 
-    private static void observe(ComparedBroker broker, FetchResponseData response, Map<PartitionModel, Integer> offsets,
-            int partitionLimit, int limit, Observations seen) {
+    private static void observe(
+            ComparedBroker broker,
+            FetchResponseData response,
+            Map<PartitionModel, Integer> offsets,
+            int partitionLimit,
+            int limit,
+            Observations seen) {
         seen.status("fetch", response.errorCode());
         seen.put("has a session", response.sessionId() != 0);
         Map<TopicPartition, PartitionData> results = byPartition(broker, response);
@@ -171,7 +208,9 @@ final class FetchSteps {
                 seen.put(id + " log start", result.logStartOffset());
             }
         });
-        long wanted = offsets.entrySet().stream().mapToLong(entry -> bytesNeeded(entry.getKey(), entry.getValue())).sum();
+        long wanted = offsets.entrySet().stream()
+                .mapToLong(entry -> bytesNeeded(entry.getKey(), entry.getValue()))
+                .sum();
         boolean responseFits = wanted <= Math.min(limit, RESPONSE_BYTES_MAX);
         int records = 0;
         long bytes = 0;
@@ -189,7 +228,9 @@ final class FetchSteps {
             if (responseFits) {
                 boolean fits = bytesNeeded(partition, offset) <= partitionLimit;
                 boolean filled = !fits && size + partition.largestBatchBytes() >= partitionLimit / 2;
-                seen.put(partition.id + " records", filled || offset + count == partition.end() ? "enough" : shortfall(broker, count));
+                seen.put(
+                        partition.id + " records",
+                        filled || offset + count == partition.end() ? "enough" : shortfall(broker, count));
             }
             records += count;
             bytes += size;
@@ -197,7 +238,8 @@ final class FetchSteps {
             oversized += size > partitionLimit ? 1 : 0;
         }
         boolean exist = offsets.entrySet().stream()
-                .anyMatch(entry -> seen.succeeded(entry.getKey().id) && entry.getValue() < entry.getKey().end());
+                .anyMatch(entry -> seen.succeeded(entry.getKey().id)
+                        && entry.getValue() < entry.getKey().end());
         seen.put("total records", records > 0 || !exist ? "enough" : shortfall(broker, 0));
         seen.put("exceeds the limits by at most one batch", oversized <= 1 && bytes <= limit + largestBatch);
     }

@@ -65,7 +65,11 @@ final class GroupSteps {
                 : new FindCoordinatorRequestData().setCoordinatorKeys(List.of(group));
         pair.read("FindCoordinator v%s %s".formatted(version, group), (broker, seen) -> {
             var response = broker.call(request, version, FindCoordinatorResponseData.class);
-            seen.status(group, version < 4 ? response.errorCode() : response.coordinators().get(0).errorCode());
+            seen.status(
+                    group,
+                    version < 4
+                            ? response.errorCode()
+                            : response.coordinators().get(0).errorCode());
         });
         return group;
     }
@@ -89,14 +93,21 @@ final class GroupSteps {
         int metadataLength = draws.of(List.of(0, 0, 5, 4_096, 4_097));
         int generation = draws.oneIn(8) ? 77 : -1;
         int version = pair.version(ApiKeys.OFFSET_COMMIT);
-        String step = "OffsetCommit v%s %s at %s generation=%s metadata=%s".formatted(version, partition, offset, generation, metadataLength);
+        String step = "OffsetCommit v%s %s at %s generation=%s metadata=%s"
+                .formatted(version, partition, offset, generation, metadataLength);
         pair.change(step, (broker, seen) -> {
-            var topic = new OffsetCommitRequestTopic().setName(partition.id.topic()).setTopicId(broker.topicId(partition.id.topic()));
-            topic.partitions().add(new OffsetCommitRequestPartition()
-                    .setPartitionIndex(partition.id.partition())
-                    .setCommittedOffset(offset)
-                    .setCommittedMetadata("m".repeat(metadataLength)));
-            var request = new OffsetCommitRequestData().setGroupId(group).setGenerationIdOrMemberEpoch(generation).setTopics(List.of(topic));
+            var topic = new OffsetCommitRequestTopic()
+                    .setName(partition.id.topic())
+                    .setTopicId(broker.topicId(partition.id.topic()));
+            topic.partitions()
+                    .add(new OffsetCommitRequestPartition()
+                            .setPartitionIndex(partition.id.partition())
+                            .setCommittedOffset(offset)
+                            .setCommittedMetadata("m".repeat(metadataLength)));
+            var request = new OffsetCommitRequestData()
+                    .setGroupId(group)
+                    .setGenerationIdOrMemberEpoch(generation)
+                    .setTopics(List.of(topic));
             var response = broker.call(request, version, OffsetCommitResponseData.class);
             seen.status("commit", response.topics().get(0).partitions().get(0).errorCode());
         });
@@ -108,7 +119,11 @@ final class GroupSteps {
             String group = draws.name(name);
             Observations result = pair.change("delete " + group + " if it is unused", (broker, seen) -> {
                 var request = new OffsetFetchRequestData().setGroupId(group).setTopics(null);
-                seen.put("topics", broker.call(request, 7, OffsetFetchResponseData.class).topics().size());
+                seen.put(
+                        "topics",
+                        broker.call(request, 7, OffsetFetchResponseData.class)
+                                .topics()
+                                .size());
             });
             if (result.get("topics").equals("0")) {
                 delete(group);
@@ -146,13 +161,17 @@ final class GroupSteps {
         topic.partitions().add(new OffsetDeleteRequestPartition().setPartitionIndex(id.partition()));
         var request = new OffsetDeleteRequestData().setGroupId(group);
         request.topics().add(topic);
-        pair.change("OffsetDelete " + id, (broker, seen) -> seen.put("response", broker.call(request, 0, OffsetDeleteResponseData.class)));
+        pair.change(
+                "OffsetDelete " + id,
+                (broker, seen) -> seen.put("response", broker.call(request, 0, OffsetDeleteResponseData.class)));
     }
 
     private void delete(String group) throws Exception {
         var request = new DeleteGroupsRequestData().setGroupsNames(List.of(group));
         int version = pair.version(ApiKeys.DELETE_GROUPS);
-        pair.change("DeleteGroups v" + version, (broker, seen) -> seen.put("response", broker.call(request, version, DeleteGroupsResponseData.class)));
+        pair.change(
+                "DeleteGroups v" + version,
+                (broker, seen) -> seen.put("response", broker.call(request, version, DeleteGroupsResponseData.class)));
     }
 
     void list() throws Exception {
@@ -169,18 +188,24 @@ final class GroupSteps {
     private void describe(String group) throws Exception {
         int version = pair.version(ApiKeys.DESCRIBE_GROUPS);
         int consumerVersion = pair.version(ApiKeys.CONSUMER_GROUP_DESCRIBE);
-        pair.read("DescribeGroups v%s, ConsumerGroupDescribe v%s".formatted(version, consumerVersion), (broker, seen) -> {
-            var request = new DescribeGroupsRequestData().setGroups(List.of(group));
-            var classic = broker.call(request, version, DescribeGroupsResponseData.class).groups().get(0);
-            // Member ids are random.
-            classic.members().forEach(member -> member.setMemberId(""));
-            seen.put("classic", classic);
-            var consumerRequest = new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group));
-            var consumer = broker.call(consumerRequest, consumerVersion, ConsumerGroupDescribeResponseData.class).groups().get(0);
-            seen.status("consumer", consumer.errorCode());
-            seen.put("consumer state", consumer.groupState());
-            seen.put("consumer members", consumer.members().size());
-        });
+        pair.read(
+                "DescribeGroups v%s, ConsumerGroupDescribe v%s".formatted(version, consumerVersion), (broker, seen) -> {
+                    var request = new DescribeGroupsRequestData().setGroups(List.of(group));
+                    var classic = broker.call(request, version, DescribeGroupsResponseData.class)
+                            .groups()
+                            .get(0);
+                    // Member ids are random.
+                    classic.members().forEach(member -> member.setMemberId(""));
+                    seen.put("classic", classic);
+                    var consumerRequest = new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group));
+                    var consumer = broker.call(
+                                    consumerRequest, consumerVersion, ConsumerGroupDescribeResponseData.class)
+                            .groups()
+                            .get(0);
+                    seen.status("consumer", consumer.errorCode());
+                    seen.put("consumer state", consumer.groupState());
+                    seen.put("consumer members", consumer.members().size());
+                });
     }
 
     /** Joins a classic group, stays a member while {@code meanwhile} runs, and leaves. */
@@ -192,9 +217,13 @@ final class GroupSteps {
         Map<ComparedBroker, JoinGroupResponseData> members = Collections.synchronizedMap(new HashMap<>());
         String step = "JoinGroup v%s session=%s, SyncGroup v%s".formatted(joinVersion, sessionMillis, syncVersion);
         Observations result = pair.change(step, (broker, seen) -> {
-            var join = new JoinGroupRequestData().setGroupId(group).setProtocolType("workers")
-                    .setSessionTimeoutMs(sessionMillis).setRebalanceTimeoutMs(SESSION_MILLIS);
-            join.protocols().add(new JoinGroupRequestProtocol().setName("simple").setMetadata(new byte[] {1}));
+            var join = new JoinGroupRequestData()
+                    .setGroupId(group)
+                    .setProtocolType("workers")
+                    .setSessionTimeoutMs(sessionMillis)
+                    .setRebalanceTimeoutMs(SESSION_MILLIS);
+            join.protocols()
+                    .add(new JoinGroupRequestProtocol().setName("simple").setMetadata(new byte[] {1}));
             var joined = broker.call(join, joinVersion, JoinGroupResponseData.class);
             seen.status("first join", joined.errorCode());
             if (joined.errorCode() == Errors.MEMBER_ID_REQUIRED.code()) {
@@ -202,9 +231,16 @@ final class GroupSteps {
             }
             if (seen.status("join", joined.errorCode())) {
                 members.put(broker, joined);
-                var sync = new SyncGroupRequestData().setGroupId(group).setMemberId(joined.memberId())
-                        .setGenerationId(joined.generationId()).setProtocolType("workers").setProtocolName("simple");
-                sync.assignments().add(new SyncGroupRequestAssignment().setMemberId(joined.memberId()).setAssignment(new byte[] {2}));
+                var sync = new SyncGroupRequestData()
+                        .setGroupId(group)
+                        .setMemberId(joined.memberId())
+                        .setGenerationId(joined.generationId())
+                        .setProtocolType("workers")
+                        .setProtocolName("simple");
+                sync.assignments()
+                        .add(new SyncGroupRequestAssignment()
+                                .setMemberId(joined.memberId())
+                                .setAssignment(new byte[] {2}));
                 seen.put("sync", broker.call(sync, syncVersion, SyncGroupResponseData.class));
             }
         });
@@ -219,18 +255,32 @@ final class GroupSteps {
         int heartbeatVersion = pair.version(ApiKeys.HEARTBEAT);
         int version = pair.version(ApiKeys.LEAVE_GROUP);
         int ahead = draws.oneIn(4) ? 1 : 0;
-        pair.change("Heartbeat v%s ahead=%s, LeaveGroup v%s".formatted(heartbeatVersion, ahead, version), (broker, seen) -> {
-            var member = members.get(broker);
-            var heartbeat = new HeartbeatRequestData().setGroupId(group).setMemberId(member.memberId()).setGenerationId(member.generationId() + ahead);
-            seen.status("heartbeat", broker.call(heartbeat, heartbeatVersion, HeartbeatResponseData.class).errorCode());
-            var leave = new LeaveGroupRequestData().setGroupId(group);
-            if (version < 3) {
-                leave.setMemberId(member.memberId());
-            } else {
-                leave.members().add(new MemberIdentity().setMemberId(member.memberId()));
-            }
-            seen.status("leave", broker.call(leave, version, LeaveGroupResponseData.class).errorCode());
-            seen.status("late heartbeat", broker.call(heartbeat, heartbeatVersion, HeartbeatResponseData.class).errorCode());
-        });
+        pair.change(
+                "Heartbeat v%s ahead=%s, LeaveGroup v%s".formatted(heartbeatVersion, ahead, version),
+                (broker, seen) -> {
+                    var member = members.get(broker);
+                    var heartbeat = new HeartbeatRequestData()
+                            .setGroupId(group)
+                            .setMemberId(member.memberId())
+                            .setGenerationId(member.generationId() + ahead);
+                    seen.status(
+                            "heartbeat",
+                            broker.call(heartbeat, heartbeatVersion, HeartbeatResponseData.class)
+                                    .errorCode());
+                    var leave = new LeaveGroupRequestData().setGroupId(group);
+                    if (version < 3) {
+                        leave.setMemberId(member.memberId());
+                    } else {
+                        leave.members().add(new MemberIdentity().setMemberId(member.memberId()));
+                    }
+                    seen.status(
+                            "leave",
+                            broker.call(leave, version, LeaveGroupResponseData.class)
+                                    .errorCode());
+                    seen.status(
+                            "late heartbeat",
+                            broker.call(heartbeat, heartbeatVersion, HeartbeatResponseData.class)
+                                    .errorCode());
+                });
     }
 }

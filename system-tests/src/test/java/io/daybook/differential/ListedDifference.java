@@ -7,9 +7,12 @@ public enum ListedDifference {
     TRANSACTIONS("There are no transactions", absentCalls(".*(TXN|TRANSACTIONS).*")),
     OTHER_GROUPS("Share groups, streams groups", absentCalls(".*SHARE_.*|STREAMS_GROUP_.*")),
     CREDENTIALS("SCRAM, Kerberos, delegation tokens", absentCalls(".*_SCRAM_CREDENTIALS|.*_DELEGATION_TOKEN")),
-    ADMIN_CALLS("calls for ACLs, quota changes, producer state, config resources and paged topic descriptions",
-            absentCalls(".*_ACLS|ALTER_CLIENT_QUOTAS|DESCRIBE_PRODUCERS|LIST_CONFIG_RESOURCES|DESCRIBE_TOPIC_PARTITIONS")),
-    REPLICA_CALLS("calls that manage replicas, leaders and controllers",
+    ADMIN_CALLS(
+            "calls for ACLs, quota changes, producer state, config resources and paged topic descriptions",
+            absentCalls(
+                    ".*_ACLS|ALTER_CLIENT_QUOTAS|DESCRIBE_PRODUCERS|LIST_CONFIG_RESOURCES|DESCRIBE_TOPIC_PARTITIONS")),
+    REPLICA_CALLS(
+            "calls that manage replicas, leaders and controllers",
             absentCalls("ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"
                     + "|UNREGISTER_BROKER|UPDATE_FEATURES")),
     LEADER_EPOCHS("no leader epochs", absentCalls("OFFSET_FOR_LEADER_EPOCH") + "|leader epoch: Kafka 0, Daybook -1"),
@@ -19,10 +22,15 @@ public enum ListedDifference {
     LEADING_DOT("cannot start with a dot", refused("leading dot")),
     LARGE_RECORD("a record has at most 4 MiB", refused("9 MiB record")),
     REPLICAS("more replicas than brokers", accepted("more replicas than brokers")),
-    CONFIG_RANGES("config values outside Kafka's ranges", accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
-    OLD_CONFIGS("configs of Kafka 3",
+    CONFIG_RANGES(
+            "config values outside Kafka's ranges",
+            accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
+    OLD_CONFIGS(
+            "configs of Kafka 3",
             "(default|type) of message.(downconversion.enable|format.version|timestamp.difference.max.ms): Kafka absent.*"),
-    FUTURE_TIMESTAMP("timestamps in the future", accepted("future timestamp") + "|default of message.timestamp.after.max.ms: .*"),
+    FUTURE_TIMESTAMP(
+            "timestamps in the future",
+            accepted("future timestamp") + "|default of message.timestamp.after.max.ms: .*"),
     LARGE_BATCH("a batch above `max.message.bytes`", accepted("large batch of small records")),
     COMPACTED_TRUNCATION("DeleteRecords on a compacted topic", accepted("truncating a compacted topic")),
     SLOW_READ("takes over 100 ms to read", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
@@ -35,7 +43,9 @@ public enum ListedDifference {
     UNUSED_GROUP("without members and offsets can disappear", ""),
     MISSING_TIMESTAMP("record without a timestamp", "timestamp is missing: Kafka true, Daybook false"),
     /** {@link FetchSteps} applies the size limit. */
-    RESPONSES("**Fetch responses are uncompressed** and have at most 8 to 55 MiB", "fetched codec: Kafka gzip, Daybook none|default of compression.type: .*");
+    RESPONSES(
+            "**Fetch responses are uncompressed** and have at most 8 to 55 MiB",
+            "fetched codec: Kafka gzip, Daybook none|default of compression.type: .*");
 
     private final String quote;
     private final String pattern;

@@ -26,7 +26,8 @@ final class MetadataBarrier {
 
     static void await(ComparedBroker kafka) {
         for (String value : List.of("50001", "50002")) {
-            var resource = new AlterConfigsResource().setResourceType(GROUP_RESOURCE).setResourceName(UNUSED_GROUP);
+            var resource =
+                    new AlterConfigsResource().setResourceType(GROUP_RESOURCE).setResourceName(UNUSED_GROUP);
             resource.configs().add(new AlterableConfig().setName(MARKER).setValue(value));
             var request = new IncrementalAlterConfigsRequestData();
             request.resources().add(resource);
@@ -38,10 +39,16 @@ final class MetadataBarrier {
 
     private static String marker(ComparedBroker kafka) {
         var request = new DescribeConfigsRequestData();
-        request.resources().add(new DescribeConfigsResource()
-                .setResourceType(GROUP_RESOURCE)
-                .setResourceName(UNUSED_GROUP)
-                .setConfigurationKeys(List.of(MARKER)));
-        return kafka.call(request, 4, DescribeConfigsResponseData.class).results().get(0).configs().get(0).value();
+        request.resources()
+                .add(new DescribeConfigsResource()
+                        .setResourceType(GROUP_RESOURCE)
+                        .setResourceName(UNUSED_GROUP)
+                        .setConfigurationKeys(List.of(MARKER)));
+        return kafka.call(request, 4, DescribeConfigsResponseData.class)
+                .results()
+                .get(0)
+                .configs()
+                .get(0)
+                .value();
     }
 }

@@ -31,7 +31,11 @@ final class OffsetSteps {
         PartitionModel partition = draws.of(topics.somePartitions(1));
         int version = pair.version(ApiKeys.LIST_OFFSETS);
         List<Long> times = new ArrayList<>(List.of(
-                ListOffsetsRequest.EARLIEST_TIMESTAMP, ListOffsetsRequest.LATEST_TIMESTAMP, 0L, draws.timestamp(), Long.MAX_VALUE));
+                ListOffsetsRequest.EARLIEST_TIMESTAMP,
+                ListOffsetsRequest.LATEST_TIMESTAMP,
+                0L,
+                draws.timestamp(),
+                Long.MAX_VALUE));
         // Append times depend on the clock, and Kafka reports deleted records until it removes their segment.
         if (version >= 7 && !partition.appendTime && partition.start == 0) {
             times.add(ListOffsetsRequest.MAX_TIMESTAMP);
@@ -39,12 +43,23 @@ final class OffsetSteps {
         pair.read("ListOffsets v%s %s".formatted(version, partition), (broker, seen) -> {
             for (long time : times) {
                 var wanted = new ListOffsetsTopic().setName(partition.id.topic());
-                wanted.partitions().add(new ListOffsetsPartition().setPartitionIndex(partition.id.partition()).setTimestamp(time));
-                var request = new ListOffsetsRequestData().setReplicaId(-1).setTopics(List.of(wanted)).setTimeoutMs(TopicSteps.TIMEOUT_MILLIS);
-                var found = broker.call(request, version, ListOffsetsResponseData.class).topics().get(0).partitions().get(0);
+                wanted.partitions()
+                        .add(new ListOffsetsPartition()
+                                .setPartitionIndex(partition.id.partition())
+                                .setTimestamp(time));
+                var request = new ListOffsetsRequestData()
+                        .setReplicaId(-1)
+                        .setTopics(List.of(wanted))
+                        .setTimeoutMs(TopicSteps.TIMEOUT_MILLIS);
+                var found = broker.call(request, version, ListOffsetsResponseData.class)
+                        .topics()
+                        .get(0)
+                        .partitions()
+                        .get(0);
                 seen.status(time, found.errorCode());
                 seen.put(time + " offset", found.offset());
-                seen.put(time + " timestamp", partition.appendTime ? Long.signum(found.timestamp()) : found.timestamp());
+                seen.put(
+                        time + " timestamp", partition.appendTime ? Long.signum(found.timestamp()) : found.timestamp());
             }
         });
     }
@@ -55,13 +70,15 @@ final class OffsetSteps {
         if (partition.compacted) {
             return;
         }
-        int offset = draws.oneIn(3) ? draws.of(List.of(-2, -1, partition.end() + 1)) : draws.between(0, partition.end());
+        int offset =
+                draws.oneIn(3) ? draws.of(List.of(-2, -1, partition.end() + 1)) : draws.between(0, partition.end());
         int version = pair.version(ApiKeys.DELETE_RECORDS);
-        Observations result = pair.change("DeleteRecords v%s %s before %s".formatted(version, partition, offset), (broker, seen) -> {
-            var deleted = delete(broker, partition.id, offset, version);
-            seen.status(partition.id, deleted.errorCode());
-            seen.put("log start", deleted.lowWatermark());
-        });
+        Observations result =
+                pair.change("DeleteRecords v%s %s before %s".formatted(version, partition, offset), (broker, seen) -> {
+                    var deleted = delete(broker, partition.id, offset, version);
+                    seen.status(partition.id, deleted.errorCode());
+                    seen.put("log start", deleted.lowWatermark());
+                });
         if (result.succeeded(partition.id)) {
             partition.start = Integer.parseInt(result.get("log start"));
         }
@@ -69,8 +86,15 @@ final class OffsetSteps {
 
     static DeleteRecordsPartitionResult delete(ComparedBroker broker, TopicPartition id, int offset, int version) {
         var wanted = new DeleteRecordsTopic().setName(id.topic());
-        wanted.partitions().add(new DeleteRecordsPartition().setPartitionIndex(id.partition()).setOffset(offset));
+        wanted.partitions()
+                .add(new DeleteRecordsPartition()
+                        .setPartitionIndex(id.partition())
+                        .setOffset(offset));
         var request = new DeleteRecordsRequestData().setTopics(List.of(wanted)).setTimeoutMs(TopicSteps.TIMEOUT_MILLIS);
-        return broker.call(request, version, DeleteRecordsResponseData.class).topics().find(id.topic()).partitions().find(id.partition());
+        return broker.call(request, version, DeleteRecordsResponseData.class)
+                .topics()
+                .find(id.topic())
+                .partitions()
+                .find(id.partition());
     }
 }

@@ -49,7 +49,8 @@ final class PartitionModel {
     long bytesFrom(int offset) {
         return records.stream()
                 .skip(Math.max(0, offset))
-                .mapToLong(sent -> RECORD_OVERHEAD_BYTES + (sent.value() == null ? 0 : sent.value().remaining()))
+                .mapToLong(sent -> RECORD_OVERHEAD_BYTES
+                        + (sent.value() == null ? 0 : sent.value().remaining()))
                 .sum();
     }
 

@@ -26,7 +26,13 @@ final class ProduceSteps {
     private static final int FIRST_VERSION_WITH_IDS = 13;
 
     /** A batch, which each broker receives with its own producer id. */
-    record SentBatch(PartitionModel partition, List<SimpleRecord> records, String codec, int epoch, int sequence, boolean corrupt) {
+    record SentBatch(
+            PartitionModel partition,
+            List<SimpleRecord> records,
+            String codec,
+            int epoch,
+            int sequence,
+            boolean corrupt) {
         MemoryRecords encode(long producerId) {
             Compression compression = Compression.of(codec).build();
             SimpleRecord[] array = records.toArray(SimpleRecord[]::new);
@@ -47,8 +53,16 @@ final class ProduceSteps {
 
         @Override
         public String toString() {
-            return "%s: %s records, %s bytes, %s, keyed=%s epoch=%s sequence=%s corrupt=%s".formatted(
-                    partition, records.size(), encode(0).sizeInBytes(), codec, records.get(0).key() != null, epoch, sequence, corrupt);
+            return "%s: %s records, %s bytes, %s, keyed=%s epoch=%s sequence=%s corrupt=%s"
+                    .formatted(
+                            partition,
+                            records.size(),
+                            encode(0).sizeInBytes(),
+                            codec,
+                            records.get(0).key() != null,
+                            epoch,
+                            sequence,
+                            corrupt);
         }
     }
 
@@ -72,7 +86,13 @@ final class ProduceSteps {
         for (PartitionModel partition : topics.somePartitions(10)) {
             int count = draws.of(List.of(1, 40));
             int bytes = draws.of(List.of(300_000, 1_000_000, 1_800_000));
-            batches.add(new SentBatch(partition, draws.records(partition, count, bytes / count, true), draws.codec(), 0, NO_SEQUENCE, false));
+            batches.add(new SentBatch(
+                    partition,
+                    draws.records(partition, count, bytes / count, true),
+                    draws.codec(),
+                    0,
+                    NO_SEQUENCE,
+                    false));
         }
         send(batches);
     }
@@ -82,7 +102,8 @@ final class ProduceSteps {
             int sent = partition.retriable.size();
             return draws.of(partition.retriable.subList(Math.max(0, sent - IN_FLIGHT_MAX), sent));
         }
-        var records = draws.records(partition, draws.of(List.of(1, 2, 7, 60)), draws.of(List.of(0, 10, 200, 2_000)), !draws.oneIn(5));
+        var records = draws.records(
+                partition, draws.of(List.of(1, 2, 7, 60)), draws.of(List.of(0, 10, 200, 2_000)), !draws.oneIn(5));
         if (draws.oneIn(3)) {
             return new SentBatch(partition, records, draws.codec(), 0, NO_SEQUENCE, draws.oneIn(10));
         }
@@ -93,7 +114,8 @@ final class ProduceSteps {
     }
 
     private void send(List<SentBatch> drawn) throws Exception {
-        List<SentBatch> batches = drawn.stream().filter(batch -> !batch.isTooLargeOnlyForKafka()).toList();
+        List<SentBatch> batches =
+                drawn.stream().filter(batch -> !batch.isTooLargeOnlyForKafka()).toList();
         if (batches.isEmpty()) {
             return;
         }
@@ -101,7 +123,9 @@ final class ProduceSteps {
         int oldest = batches.stream().anyMatch(batch -> batch.codec().equals("zstd")) ? 7 : 0;
         int version = Math.max(oldest, pair.version(ApiKeys.PRODUCE));
         int acks = draws.of(List.of(-1, 1));
-        Observations result = pair.change("Produce v%s acks=%s %s".formatted(version, acks, batches), (broker, seen) -> deliver(broker, version, acks, batches, seen));
+        Observations result = pair.change(
+                "Produce v%s acks=%s %s".formatted(version, acks, batches),
+                (broker, seen) -> deliver(broker, version, acks, batches, seen));
         for (SentBatch batch : batches) {
             PartitionModel partition = batch.partition();
             if (result.get(partition.id + " offset").equals(Integer.toString(partition.end()))) {
@@ -121,19 +145,25 @@ final class ProduceSteps {
     }
 
     /** Sends the pending batches, removes those with a final result, and returns whether none remains. */
-    private static boolean attempt(ComparedBroker broker, int version, int acks, List<SentBatch> pending, Observations seen)
+    private static boolean attempt(
+            ComparedBroker broker, int version, int acks, List<SentBatch> pending, Observations seen)
             throws IOException {
         var request = new ProduceRequestData().setAcks((short) acks).setTimeoutMs(TopicSteps.TIMEOUT_MILLIS);
         Map<String, TopicProduceData> byTopic = new LinkedHashMap<>();
         for (SentBatch batch : pending) {
             TopicPartition id = batch.partition().id;
-            byTopic.computeIfAbsent(id.topic(), name -> new TopicProduceData().setName(name).setTopicId(broker.topicId(name)))
+            byTopic.computeIfAbsent(
+                            id.topic(),
+                            name -> new TopicProduceData().setName(name).setTopicId(broker.topicId(name)))
                     .partitionData()
-                    .add(new PartitionProduceData().setIndex(id.partition()).setRecords(batch.encode(broker.producerId())));
+                    .add(new PartitionProduceData()
+                            .setIndex(id.partition())
+                            .setRecords(batch.encode(broker.producerId())));
         }
         request.topicData().addAll(byTopic.values());
         Set<TopicPartition> again = new HashSet<>();
-        for (var topic : ((ProduceResponse) broker.callOnce(request, version)).data().responses()) {
+        for (var topic :
+                ((ProduceResponse) broker.callOnce(request, version)).data().responses()) {
             String name = version < FIRST_VERSION_WITH_IDS ? topic.name() : broker.topicName("", topic.topicId());
             for (var result : topic.partitionResponses()) {
                 TopicPartition id = new TopicPartition(name, result.index());
@@ -143,8 +173,11 @@ final class ProduceSteps {
                     seen.put(id + " offset", result.baseOffset());
                     seen.put(id + " log start in Produce", result.logStartOffset());
                     boolean duplicate = pending.stream()
-                            .anyMatch(batch -> batch.partition().id.equals(id) && result.baseOffset() < batch.partition().end());
-                    seen.put(id + (duplicate ? " duplicate" : "") + " has an append time", result.logAppendTimeMs() >= 0);
+                            .anyMatch(batch -> batch.partition().id.equals(id)
+                                    && result.baseOffset() < batch.partition().end());
+                    seen.put(
+                            id + (duplicate ? " duplicate" : "") + " has an append time",
+                            result.logAppendTimeMs() >= 0);
                 }
             }
         }

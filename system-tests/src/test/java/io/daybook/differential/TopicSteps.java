@@ -52,7 +52,9 @@ final class TopicSteps {
     }
 
     List<PartitionModel> partitionsOf(String topic) {
-        return partitions.stream().filter(partition -> partition.id.topic().equals(topic)).toList();
+        return partitions.stream()
+                .filter(partition -> partition.id.topic().equals(topic))
+                .toList();
     }
 
     String existingTopic() {
@@ -91,7 +93,9 @@ final class TopicSteps {
         var request = creation(topic, count, replicas, settings).setValidateOnly(validateOnly);
         int version = pair.version(ApiKeys.CREATE_TOPICS);
         Observations result = pair.changeMetadata("v" + version + " " + request, (broker, seen) -> {
-            var created = broker.call(request, version, CreateTopicsResponseData.class).topics().find(topic);
+            var created = broker.call(request, version, CreateTopicsResponseData.class)
+                    .topics()
+                    .find(topic);
             if (seen.status(topic, created.errorCode())) {
                 seen.put("partitions", created.numPartitions());
                 seen.put("replicas", created.replicationFactor());
@@ -106,7 +110,8 @@ final class TopicSteps {
 
     static CreateTopicsRequestData creation(String topic, int count, int replicas, Map<String, String> settings) {
         var wanted = new CreatableTopic().setName(topic).setNumPartitions(count).setReplicationFactor((short) replicas);
-        settings.forEach((name, value) -> wanted.configs().add(new CreatableTopicConfig().setName(name).setValue(value)));
+        settings.forEach((name, value) ->
+                wanted.configs().add(new CreatableTopicConfig().setName(name).setValue(value)));
         var request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MILLIS);
         request.topics().add(wanted);
         return request;
@@ -121,8 +126,10 @@ final class TopicSteps {
     void grow() throws Exception {
         String topic = anyName();
         int count = partitionsOf(topic).size() + draws.between(-1, 3);
-        var request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MILLIS).setValidateOnly(draws.oneIn(5));
-        request.topics().add(new CreatePartitionsTopic().setName(topic).setCount(count).setAssignments(null));
+        var request =
+                new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MILLIS).setValidateOnly(draws.oneIn(5));
+        request.topics()
+                .add(new CreatePartitionsTopic().setName(topic).setCount(count).setAssignments(null));
         int version = pair.version(ApiKeys.CREATE_PARTITIONS);
         Observations result = pair.changeMetadata("v" + version + " " + request, (broker, seen) -> {
             var response = broker.call(request, version, CreatePartitionsResponseData.class);
@@ -158,7 +165,8 @@ final class TopicSteps {
             } else {
                 request.topicNames().add(topic);
             }
-            for (var deleted : broker.call(request, version, DeleteTopicsResponseData.class).responses()) {
+            for (var deleted : broker.call(request, version, DeleteTopicsResponseData.class)
+                    .responses()) {
                 seen.status(topic, deleted.errorCode());
                 seen.put("name", deleted.name());
             }
@@ -177,7 +185,9 @@ final class TopicSteps {
             var wanted = byId
                     ? new MetadataRequestTopic().setName(null).setTopicId(broker.topicId(topic))
                     : new MetadataRequestTopic().setName(topic);
-            var request = new MetadataRequestData().setAllowAutoTopicCreation(version < 4).setTopics(all ? null : List.of(wanted));
+            var request = new MetadataRequestData()
+                    .setAllowAutoTopicCreation(version < 4)
+                    .setTopics(all ? null : List.of(wanted));
             var response = broker.call(request, version, MetadataResponseData.class);
             for (var found : response.topics()) {
                 String name = String.valueOf(found.name());
@@ -187,7 +197,10 @@ final class TopicSteps {
                         String id = name + "-" + partition.partitionIndex();
                         seen.status(id, partition.errorCode());
                         seen.put(id + " has a leader", response.brokers().find(partition.leaderId()) != null);
-                        seen.put(id + " in sync", partition.isrNodes().size() + "/" + partition.replicaNodes().size());
+                        seen.put(
+                                id + " in sync",
+                                partition.isrNodes().size() + "/"
+                                        + partition.replicaNodes().size());
                     }
                 }
             }
@@ -197,16 +210,18 @@ final class TopicSteps {
     void describeLogDirectories() throws Exception {
         PartitionModel partition = draws.of(somePartitions(1));
         var request = new DescribeLogDirsRequestData();
-        request.topics().add(new DescribableLogDirTopic()
-                .setTopic(partition.id.topic())
-                .setPartitions(List.of(partition.id.partition())));
+        request.topics()
+                .add(new DescribableLogDirTopic()
+                        .setTopic(partition.id.topic())
+                        .setPartitions(List.of(partition.id.partition())));
         int version = pair.version(ApiKeys.DESCRIBE_LOG_DIRS);
         pair.read("DescribeLogDirs v%s %s".formatted(version, partition), (broker, seen) -> {
             // Daybook learns sizes from the bookies, and both brokers free deleted records in their own time.
             boolean comparesSize = partition.start == 0;
             Awaiting.until("a size for " + partition, () -> {
                 long bytes = 0;
-                for (var directory : broker.call(request, version, DescribeLogDirsResponseData.class).results()) {
+                for (var directory : broker.call(request, version, DescribeLogDirsResponseData.class)
+                        .results()) {
                     seen.status("directory", directory.errorCode());
                     for (var topic : directory.topics()) {
                         for (var found : topic.partitions()) {

@@ -434,7 +434,9 @@ class ConsoleTest {
 
         click(By.linkText("sales"));
         click(By.linkText("Partitions"));
-        awaitTexts("td[data-title=Partition]", IntStream.range(0, 12).mapToObj(Integer::toString).toArray(String[]::new));
+        awaitTexts(
+                "td[data-title=Partition]",
+                IntStream.range(0, 12).mapToObj(Integer::toString).toArray(String[]::new));
         click(By.linkText("sales/10"));
         click(By.linkText("Topic sales"));
         click(By.cssSelector(".tabs a[href$='topics/sales/consumers']"));
@@ -496,7 +498,9 @@ class ConsoleTest {
     }
 
     private static void createTopic(String name, int partitions) throws Exception {
-        kafka.createTopics(List.of(new NewTopic(name, partitions, (short) 1))).all().get();
+        kafka.createTopics(List.of(new NewTopic(name, partitions, (short) 1)))
+                .all()
+                .get();
     }
 
     /** Returns the values from {@code first} to {@code last}, in either direction. */

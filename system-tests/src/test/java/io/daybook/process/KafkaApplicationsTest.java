@@ -98,7 +98,9 @@ final class KafkaApplicationsTest {
 
         await("has produced all records", KafkaApplication::isIdle);
         await("has received all records", application -> application.deliveries.hasReceivedAll());
-        await("has committed all records", application -> readCommits(admin, application) == application.deliveries.receivedOffsets());
+        await(
+                "has committed all records",
+                application -> readCommits(admin, application) == application.deliveries.receivedOffsets());
         for (KafkaApplication application : applications) {
             application.deliveries.checkComplete(produced);
             // Only the Java client is idempotent by default.
@@ -164,15 +166,22 @@ final class KafkaApplicationsTest {
     }
 
     private static Admin admin(Map<String, String> connection) {
-        String login = "org.apache.kafka.common.security.plain.PlainLoginModule required username='token' password='%s';"
-                .formatted(connection.get("TOKEN"));
+        String login =
+                "org.apache.kafka.common.security.plain.PlainLoginModule required username='token' password='%s';"
+                        .formatted(connection.get("TOKEN"));
         return Admin.create(Map.of(
-                "bootstrap.servers", connection.get("BROKERS"),
-                "security.protocol", "SASL_SSL",
-                "ssl.truststore.type", "PEM",
-                "ssl.truststore.location", connection.get("AUTHORITY"),
-                "sasl.mechanism", "PLAIN",
-                "sasl.jaas.config", login));
+                "bootstrap.servers",
+                connection.get("BROKERS"),
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                connection.get("AUTHORITY"),
+                "sasl.mechanism",
+                "PLAIN",
+                "sasl.jaas.config",
+                login));
     }
 
     private static String daybook(String... arguments) {
@@ -214,18 +223,23 @@ final class KafkaApplicationsTest {
 
     /** Among the proxies that lead a partition of every topic, chooses the one that coordinates the most groups. */
     private KafkaProxyProcess chooseVictim(Admin admin) throws Exception {
-        List<String> names = applications.stream().map(application -> application.name).toList();
+        List<String> names =
+                applications.stream().map(application -> application.name).toList();
         List<KafkaProxyProcess> candidates = new ArrayList<>(proxies);
-        for (TopicDescription topic : admin.describeTopics(names).allTopicNames().get().values()) {
+        for (TopicDescription topic :
+                admin.describeTopics(names).allTopicNames().get().values()) {
             candidates.removeIf(proxy -> topic.partitions().stream()
                     .noneMatch(partition -> address(partition.leader()).equals(proxy.kafkaAddress())));
         }
-        assertThat(candidates).as("the proxies that lead a partition of every topic").isNotEmpty();
+        assertThat(candidates)
+                .as("the proxies that lead a partition of every topic")
+                .isNotEmpty();
         List<String> coordinators = admin.describeConsumerGroups(names).all().get().values().stream()
                 .map(group -> address(group.coordinator()))
                 .toList();
         return Collections.max(
-                candidates, Comparator.comparingInt(proxy -> Collections.frequency(coordinators, proxy.kafkaAddress())));
+                candidates,
+                Comparator.comparingInt(proxy -> Collections.frequency(coordinators, proxy.kafkaAddress())));
     }
 
     private static String address(Node broker) {

@@ -77,7 +77,8 @@ final class KafkaDeliveries {
     }
 
     boolean hasReceivedAll() {
-        return acknowledgedEnds.entrySet().stream().allMatch(end -> keys(end.getKey()).size() >= end.getValue());
+        return acknowledgedEnds.entrySet().stream()
+                .allMatch(end -> keys(end.getKey()).size() >= end.getValue());
     }
 
     int receivedOffsets() {

@@ -56,7 +56,8 @@ final class KafkaDifferentialTest {
         int start = manual.indexOf("## Differences from Kafka");
         String list = manual.substring(start, manual.indexOf("\n## ", start)).replaceAll("\\s+", " ");
 
-        assertThat(ListedDifference.values()).allSatisfy(listed -> assertThat(list).contains(listed.quote()));
+        assertThat(ListedDifference.values())
+                .allSatisfy(listed -> assertThat(list).contains(listed.quote()));
     }
 
     @Test
@@ -74,8 +75,10 @@ final class KafkaDifferentialTest {
     @Tag("soak")
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void freshSeedsShowOnlyListedDifferences() throws Exception {
-        Duration duration = Duration.ofSeconds(NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
-        withBrokers((kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
+        Duration duration = Duration.ofSeconds(
+                NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
+        withBrokers(
+                (kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
     }
 
     private static void compare(long seed, String kafka, KafkaProxyProcess proxy) throws IOException {
@@ -97,7 +100,8 @@ final class KafkaDifferentialTest {
         }
         try (var kafka = new KafkaCluster(download.release(), directory);
                 var bookies = EmbeddedBookies.start(3);
-                var proxy = new KafkaProxyProcess(directory.resolve("proxy.log"), bookies.uri().toString())) {
+                var proxy = new KafkaProxyProcess(
+                        directory.resolve("proxy.log"), bookies.uri().toString())) {
             test.run(kafka.start(1, KAFKA_SETTINGS), proxy);
         }
     }

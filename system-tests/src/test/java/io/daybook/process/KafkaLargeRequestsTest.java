@@ -123,7 +123,9 @@ final class KafkaLargeRequestsTest {
         int slowPosition = 0;
         int served = 0;
         while (!responses.stream().allMatch(Future::isDone)) {
-            assertThat(other.send(new ProducerRecord<>("small", new byte[10_000])).get().offset())
+            assertThat(other.send(new ProducerRecord<>("small", new byte[10_000]))
+                            .get()
+                            .offset())
                     .isEqualTo(served++);
             int length = Math.min(SLOW_STEP_BYTES, request.length - slowPosition);
             slow.getOutputStream().write(request, slowPosition, length);
@@ -139,7 +141,8 @@ final class KafkaLargeRequestsTest {
                 .collect(Collectors.toMap(index -> new TopicPartition("large", index), index -> OffsetSpec.latest()));
         admin.listOffsets(ends).all().get().forEach((partition, end) -> {
             MemoryRecords batch = batches.get(partition.partition());
-            assertThat(end.offset()).isEqualTo(responses.size() * batch.firstBatch().nextOffset());
+            assertThat(end.offset())
+                    .isEqualTo(responses.size() * batch.firstBatch().nextOffset());
         });
         assertThat(served).isGreaterThan(1);
         assertThat(proxy.errors()).doesNotContain("OutOfMemoryError", "OutOfDirectMemoryError");
@@ -190,17 +193,19 @@ final class KafkaLargeRequestsTest {
     private static byte[] request(List<MemoryRecords> batches) {
         TopicProduceData topic = new TopicProduceData().setName("large");
         for (int index = 0; index < PARTITIONS; index++) {
-            topic.partitionData()
-                    .add(new PartitionProduceData().setIndex(index).setRecords(batches.get(index)));
+            topic.partitionData().add(new PartitionProduceData().setIndex(index).setRecords(batches.get(index)));
         }
         ProduceRequestData data = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(120_000);
         data.topicData().add(topic);
-        return new ProduceRequest(data, HEADER.apiVersion()).serializeWithHeader(HEADER).array();
+        return new ProduceRequest(data, HEADER.apiVersion())
+                .serializeWithHeader(HEADER)
+                .array();
     }
 
     private Socket beginRequest(HostPort address, byte[] request) throws IOException {
         Socket socket = own(sockets.createSocket(address.host(), address.port()));
-        socket.getOutputStream().write(ByteBuffer.allocate(Integer.BYTES).putInt(request.length).array());
+        socket.getOutputStream()
+                .write(ByteBuffer.allocate(Integer.BYTES).putInt(request.length).array());
         return socket;
     }
 

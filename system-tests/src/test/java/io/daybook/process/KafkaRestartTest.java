@@ -31,7 +31,8 @@ final class KafkaRestartTest {
         try (DaybookProcess dev = start(directory)) {
             try (var producer = new KafkaProducer<>(settings(dev), new StringSerializer(), new StringSerializer())) {
                 for (int i = 0; i < RECORDS; i++) {
-                    producer.send(new ProducerRecord<>(PARTITION.topic(), "record")).get();
+                    producer.send(new ProducerRecord<>(PARTITION.topic(), "record"))
+                            .get();
                 }
             }
             dev.kill();

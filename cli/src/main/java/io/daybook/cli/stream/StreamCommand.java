@@ -220,7 +220,8 @@ public final class StreamCommand extends CommandGroup {
 
     @Command(
             name = "info",
-            description = "Prints a stream's offsets, settings, owner and segments. For all partitions of a Kafka topic, use 'topic describe'.",
+            description =
+                    "Prints a stream's offsets, settings, owner and segments. For all partitions of a Kafka topic, use 'topic describe'.",
             footer = {"", "Example: daybook stream info orders"})
     static final class Info extends SingleStreamCommand {
         @Override

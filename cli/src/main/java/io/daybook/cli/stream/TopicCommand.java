@@ -45,7 +45,10 @@ public final class TopicCommand extends CommandGroup {
         final CompletableFuture<Integer> partitionCount(Namespace namespace, String topic) {
             Topics.checkName(topic);
             if (!throughProxy()) {
-                return namespace.topics().find(topic).thenApply(found -> found.partitions().size());
+                return namespace
+                        .topics()
+                        .find(topic)
+                        .thenApply(found -> found.partitions().size());
             }
             return namespace.describe(topic).thenApply(first -> {
                 StreamInfo.TopicPartition place = first.topic();
@@ -60,8 +63,8 @@ public final class TopicCommand extends CommandGroup {
                 return null;
             }
             try {
-                return new StoredGroups(namespace, loop).read().join().offsets().stream()
-                        .collect(Collectors.groupingBy(GroupOffset::topic));
+                return new StoredGroups(namespace, loop)
+                        .read().join().offsets().stream().collect(Collectors.groupingBy(GroupOffset::topic));
             } catch (CompletionException e) {
                 report("the consumer groups", e);
                 return null;
@@ -71,7 +74,9 @@ public final class TopicCommand extends CommandGroup {
         /** Reads the partitions of the topics, and marks those topics that have been deleted meanwhile. */
         final void measure(Namespace namespace, List<TopicTotals> topics) {
             PipelinedReads.forEach(
-                    topics.stream().flatMap(topic -> topic.partitions().stream()).toList(),
+                    topics.stream()
+                            .flatMap(topic -> topic.partitions().stream())
+                            .toList(),
                     partition -> namespace.describe(partition.stream()),
                     (partition, read) -> {
                         try {

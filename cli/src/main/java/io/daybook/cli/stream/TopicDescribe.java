@@ -42,15 +42,19 @@ final class TopicDescribe extends TopicCommand.Base {
                     ExitCode.NOT_FOUND,
                     "topic '%s' has just been deleted; 'daybook topic list' shows the topics".formatted(name));
         }
-        List<PartitionRow> partitions = topic.partitions().stream().map(TopicTotals.Partition::row).toList();
+        List<PartitionRow> partitions =
+                topic.partitions().stream().map(TopicTotals.Partition::row).toList();
         List<GroupRow> groups = offsets == null ? null : topic.groups(offsets.getOrDefault(name, List.of()));
-        output.printFields(new Description(name, topic.records(), topic.bytes(), topic.retention(), partitions, groups));
+        output.printFields(
+                new Description(name, topic.records(), topic.bytes(), topic.retention(), partitions, groups));
         if (!output.json()) {
             System.out.println();
             output.print(new Table<>(PartitionRow.class, partitions));
             if (groups != null && !groups.isEmpty()) {
                 System.out.println();
-                output.print(new Table<>(GroupRow.class, groups.stream().map(TopicDescribe::printable).toList()));
+                output.print(new Table<>(
+                        GroupRow.class,
+                        groups.stream().map(TopicDescribe::printable).toList()));
             }
         }
         return exitCode();

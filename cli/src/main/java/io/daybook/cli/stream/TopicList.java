@@ -65,7 +65,8 @@ final class TopicList extends TopicCommand.Base {
         if (output.json()) {
             output.print(new Table<>(TopicJson.class, rows));
         } else {
-            output.print(new Table<>(TopicRow.class, rows.stream().map(TopicJson::toRow).toList()));
+            output.print(new Table<>(
+                    TopicRow.class, rows.stream().map(TopicJson::toRow).toList()));
         }
         return exitCode();
     }
@@ -105,7 +106,10 @@ final class TopicList extends TopicCommand.Base {
     }
 
     private static @Nullable Long largestLag(List<GroupRow> groups) {
-        List<Long> known = groups.stream().map(GroupRow::lag).filter(Objects::nonNull).toList();
-        return known.size() < groups.size() ? null : known.stream().max(Long::compare).orElse(null);
+        List<Long> known =
+                groups.stream().map(GroupRow::lag).filter(Objects::nonNull).toList();
+        return known.size() < groups.size()
+                ? null
+                : known.stream().max(Long::compare).orElse(null);
     }
 }

@@ -103,7 +103,8 @@ final class TopicRead extends TopicCommand.Base {
 
     @Override
     int run(Namespace namespace) {
-        List<Partition> partitions = open(namespace).stream().filter(this::reachesStart).toList();
+        List<Partition> partitions =
+                open(namespace).stream().filter(this::reachesStart).toList();
         // Readers that --count leaves unused are closed with the namespace.
         Deque<CompletableFuture<StreamReader>> readers = new ArrayDeque<>();
         for (int done = 0; done < partitions.size() && printed < count; done++) {
@@ -130,10 +131,15 @@ final class TopicRead extends TopicCommand.Base {
         }
         List<Partition> opened = new ArrayList<>();
         PipelinedReads.forEach(
-                only != null ? List.of(only) : IntStream.range(0, partitions).boxed().toList(),
+                only != null
+                        ? List.of(only)
+                        : IntStream.range(0, partitions).boxed().toList(),
                 index -> namespace
                         .open(Topics.streamName(name, index))
-                        .thenCompose(stream -> stream.describe().thenCombine(stream.tail(), (info, tail) -> new Partition(index, stream, info.head(), tail))),
+                        .thenCompose(stream -> stream.describe()
+                                .thenCombine(
+                                        stream.tail(),
+                                        (info, tail) -> new Partition(index, stream, info.head(), tail))),
                 (index, opening) -> {
                     try {
                         opened.add(opening.join());

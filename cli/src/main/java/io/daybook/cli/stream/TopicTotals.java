@@ -45,7 +45,9 @@ record TopicTotals(String name, List<Partition> partitions) {
             if (info == null) {
                 return new PartitionRow(index, stream, null, null, null, null);
             }
-            long bytes = info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum();
+            long bytes = info.segments().stream()
+                    .mapToLong(StreamInfo.Segment::bytes)
+                    .sum();
             return new PartitionRow(index, stream, info.head(), info.tail(), info.recordCount(), bytes);
         }
     }
@@ -59,12 +61,18 @@ record TopicTotals(String name, List<Partition> partitions) {
             @Nullable Long bytes) {}
 
     /** A group, with its total lag in those {@code partitions} in which it has committed an offset. */
-    record GroupRow(String group, int members, int partitions, @Nullable Long lag) {}
+    record GroupRow(
+            String group,
+            int members,
+            int partitions,
+            @Nullable Long lag) {}
 
     static TopicTotals of(String name, int partitionCount) {
         return new TopicTotals(
                 name,
-                IntStream.range(0, partitionCount).mapToObj(index -> new Partition(name, index)).toList());
+                IntStream.range(0, partitionCount)
+                        .mapToObj(index -> new Partition(name, index))
+                        .toList());
     }
 
     boolean isDeleted() {
@@ -102,7 +110,9 @@ record TopicTotals(String name, List<Partition> partitions) {
 
     private @Nullable Long lag(GroupOffset offset) {
         StreamInfo info = partitions.get(offset.partition()).info;
-        return info == null || !info.id().equals(offset.streamId()) ? null : GroupLag.of(offset, info).records();
+        return info == null || !info.id().equals(offset.streamId())
+                ? null
+                : GroupLag.of(offset, info).records();
     }
 
     private static <T> @Nullable Long sum(List<T> parts, Function<T, @Nullable Long> figure) {

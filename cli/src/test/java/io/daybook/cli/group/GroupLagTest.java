@@ -93,9 +93,11 @@ final class GroupLagTest {
     @Test
     void showsTheTotalLagWithTheTopic() {
         String uri = cluster.uri().toString();
-        eventually(() -> assertThat(CommandOutcome.daybook("topic", "describe", "orders", "--metadata", uri).text())
+        eventually(() -> assertThat(CommandOutcome.daybook("topic", "describe", "orders", "--metadata", uri)
+                        .text())
                 .containsPattern("billing +0 +2 +4"));
-        assertThat(CommandOutcome.daybook("topic", "list", "--prefix", "orders", "-o", "json", "--metadata", uri).text())
+        assertThat(CommandOutcome.daybook("topic", "list", "--prefix", "orders", "-o", "json", "--metadata", uri)
+                        .text())
                 .contains("\"records\":10,", "\"lag\":4,");
     }
 

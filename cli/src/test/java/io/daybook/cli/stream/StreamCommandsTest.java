@@ -130,7 +130,8 @@ class StreamCommandsTest {
         assertThat(run("info", "sales/2").assertSucceeded(0).text())
                 .containsPattern("topic +sales\\Rpartition +2")
                 .doesNotContain("partitions");
-        assertThat(run("read", "sales").assertSucceeded(1).err()).contains("sales/1 to sales/2", "daybook topic read sales");
+        assertThat(run("read", "sales").assertSucceeded(1).err())
+                .contains("sales/1 to sales/2", "daybook topic read sales");
         run("read", "sales/1").assertSucceeded(0);
         run("delete", "sales/1", "--dry-run").assertFailed(ExitCode.REFUSED, "partition 1 of topic sales");
         run("rename", "sales", "other").assertFailed(ExitCode.REFUSED, "partition 0 of topic 'sales'");

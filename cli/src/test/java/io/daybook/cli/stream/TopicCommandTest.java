@@ -68,7 +68,8 @@ class TopicCommandTest {
         assertThat(lines("topic ls --prefix pl -o json"))
                 .singleElement()
                 .asString()
-                .startsWith("{\"name\":\"plain\",\"partitions\":1,\"records\":0,\"bytes\":0,\"groups\":0,\"retention\"");
+                .startsWith(
+                        "{\"name\":\"plain\",\"partitions\":1,\"records\":0,\"bytes\":0,\"groups\":0,\"retention\"");
     }
 
     @Test
@@ -77,13 +78,15 @@ class TopicCommandTest {
                 .contains("records      6")
                 .filteredOn(line -> line.contains("orders/"))
                 .map(line -> line.split(" +", -1)[1])
-                .containsExactlyElementsOf(IntStream.range(1, 12).mapToObj(i -> "orders/" + i).toList());
+                .containsExactlyElementsOf(
+                        IntStream.range(1, 12).mapToObj(i -> "orders/" + i).toList());
         assertThat(run("topic info orders -o json").jsonLines()).isEqualTo(1);
     }
 
     @Test
     void readsAllPartitionsWithinTheGivenBounds() {
-        assertThat(lines("topic read orders")).containsExactly("0\t0\ta", "2\t0\tb", "2\t1\tc", "2\t2\td", "10\t0\te", "10\t1\tf");
+        assertThat(lines("topic read orders"))
+                .containsExactly("0\t0\ta", "2\t0\tb", "2\t1\tc", "2\t2\td", "10\t0\te", "10\t1\tf");
         assertThat(lines("topic read orders --last 1")).containsExactly("0\t0\ta", "2\t2\td", "10\t1\tf");
         assertThat(lines("topic read orders --from -1h --count 2")).containsExactly("0\t0\ta", "2\t0\tb");
         assertThat(lines("topic read orders --from 1 --to 1")).containsExactly("2\t1\tc", "10\t1\tf");
@@ -128,10 +131,12 @@ class TopicCommandTest {
         CommandOutcome.daybook("access", "key", key).assertSucceeded(0);
         Path token = Files.writeString(
                 directory.resolve("token"),
-                CommandOutcome.daybook("access", "token", "alice", "--key", key, "--for", "10min").text());
+                CommandOutcome.daybook("access", "token", "alice", "--key", key, "--for", "10min")
+                        .text());
         run("access allow alice --streams orders").assertSucceeded(0);
         AccessConfig access = new AccessConfig(List.of(Path.of(key + ".pub")), "daybook", Duration.ofHours(1));
-        try (ProxyProcess proxy = ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT.withAccess(access)))) {
+        try (ProxyProcess proxy =
+                ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT.withAccess(access)))) {
             Function<String, CommandOutcome> alice = command -> CommandOutcome.daybook(
                     words(command, "--proxy", proxy.address().toString(), "--set", "client.proxy.token-file=" + token));
 
@@ -141,17 +146,26 @@ class TopicCommandTest {
                     .asString()
                     .contains("\"orders\",\"records\":6", "orders/11")
                     .doesNotContain("groups");
-            assertThat(alice.apply("topic read orders --last 2 --format raw").text()).isEqualTo("acdef");
+            assertThat(alice.apply("topic read orders --last 2 --format raw").text())
+                    .isEqualTo("acdef");
             assertThat(alice.apply("topic describe wide").code()).isEqualTo(ExitCode.REFUSED);
             assertThat(alice.apply("topic read wide").code()).isEqualTo(ExitCode.REFUSED);
 
             run("access allow alice --to describe").assertSucceeded(0);
-            Awaiting.until("alice may list topics", () -> alice.apply("topic list --prefix o -o json").text().contains("\"partitions\":12,"));
+            Awaiting.until(
+                    "alice may list topics",
+                    () -> alice.apply("topic list --prefix o -o json").text().contains("\"partitions\":12,"));
         }
     }
 
     private static void append(String stream, String lines) {
-        CommandOutcome.daybook(lines.getBytes(UTF_8), words("stream append --create", stream, "--metadata", cluster.uri().toString()))
+        CommandOutcome.daybook(
+                        lines.getBytes(UTF_8),
+                        words(
+                                "stream append --create",
+                                stream,
+                                "--metadata",
+                                cluster.uri().toString()))
                 .assertSucceeded(2);
     }
 

@@ -44,7 +44,8 @@ final class PacedSessionTest {
     @Test
     void storesEachAppendOnceAndInOrder() {
         LogStream stream = world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.LZ4)));
-        List<CompletableFuture<AppendResult>> results = flood(new Target("s", stream.id().value(), ""));
+        List<CompletableFuture<AppendResult>> results =
+                flood(new Target("s", stream.id().value(), ""));
 
         for (int i = 0; i < results.size(); i++) {
             assertThat(world.await(results.get(i)).firstOffset()).isEqualTo(i);
@@ -64,7 +65,8 @@ final class PacedSessionTest {
 
     /** Alternates large appends with small ones, which would fit where the large ones do not. */
     private List<CompletableFuture<AppendResult>> flood(Target stream) {
-        Appends session = proxy.openPacedSession(stream, pause -> assertThat(pause).isZero());
+        Appends session =
+                proxy.openPacedSession(stream, pause -> assertThat(pause).isZero());
         List<LogRecord> large = List.of(LogRecord.of(new byte[1_000_000]));
         List<LogRecord> small = List.of(LogRecord.of(new byte[1]));
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
@@ -76,7 +78,8 @@ final class PacedSessionTest {
 
     private long rejections() {
         return namespace.metrics().series().stream()
-                .filter(series -> series.name().equals("daybook.proxy.refused") && series.tags().contains("waiting"))
+                .filter(series -> series.name().equals("daybook.proxy.refused")
+                        && series.tags().contains("waiting"))
                 .mapToLong(Metrics.Series::value)
                 .sum();
     }

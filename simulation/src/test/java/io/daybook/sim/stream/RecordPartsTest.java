@@ -47,13 +47,15 @@ class RecordPartsTest {
         world.await(namespace.create("s", small));
     }
 
-    private static CompletableFuture<AppendResult> append(StreamWriter writer, long first, int partSize, boolean mayStart) {
+    private static CompletableFuture<AppendResult> append(
+            StreamWriter writer, long first, int partSize, boolean mayStart) {
         List<EncodedRecords> parts = new ArrayList<>();
         for (int i = 0; i < COUNT; i += partSize) {
             parts.add(EncodedRecords.encode(RECORDS.subList(i, Math.min(COUNT, i + partSize)), Codec.NONE));
         }
         return writer.append(
-                new RecordParts(parts, mayStart), AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
+                new RecordParts(parts, mayStart),
+                AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
     }
 
     private StreamWriter takeOver() {
@@ -82,7 +84,8 @@ class RecordPartsTest {
         StreamWriter next = takeOver();
         assertThat(world.await(next.append(OTHER)).firstOffset()).isBetween(1L, COUNT - 1L);
 
-        assertThat(world.await(append(next, 0, partSizeOfRetry, false)).firstOffset()).isZero();
+        assertThat(world.await(append(next, 0, partSizeOfRetry, false)).firstOffset())
+                .isZero();
         assertThat(world.await(append(next, 0, partSizeOfRetry, false))).isEqualTo(new AppendResult(0, COUNT, 0, true));
         assertThat(world.readAll(namespace, "s"))
                 .extracting(record -> LogRecord.of(record.text()))
@@ -116,12 +119,14 @@ class RecordPartsTest {
             world.await(append(first, i * COUNT, 30, true));
             world.await(first.append(OTHER));
         }
-        assertThatThrownBy(() -> world.await(append(first, 0, 30, true))).isInstanceOf(StreamException.SequenceGap.class);
+        assertThatThrownBy(() -> world.await(append(first, 0, 30, true)))
+                .isInstanceOf(StreamException.SequenceGap.class);
         world.await(first.roll());
         world.sim.node("b").kill();
         StreamWriter next = takeOver();
 
-        assertThatThrownBy(() -> world.await(append(next, 0, 30, true))).isInstanceOf(StreamException.SequenceGap.class);
+        assertThatThrownBy(() -> world.await(append(next, 0, 30, true)))
+                .isInstanceOf(StreamException.SequenceGap.class);
         assertThat(world.await(append(next, COUNT, 30, true))).isEqualTo(new AppendResult(-1, -1, 0, true));
     }
 
@@ -166,7 +171,8 @@ class RecordPartsTest {
         assertThatThrownBy(() -> world.await(append(next, start - COUNT, 30, true)))
                 .isInstanceOf(StreamException.SequenceGap.class);
         assertThat(world.await(append(next, start, 30, true)).duplicate()).isTrue();
-        assertThat(world.await(append(next, (start + COUNT) & Integer.MAX_VALUE, 30, false)).firstOffset())
+        assertThat(world.await(append(next, (start + COUNT) & Integer.MAX_VALUE, 30, false))
+                        .firstOffset())
                 .isEqualTo(COUNT);
     }
 }

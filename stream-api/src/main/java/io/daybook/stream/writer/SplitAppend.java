@@ -39,7 +39,11 @@ final class SplitAppend {
                 add(part, index);
             } else if (stored < index + part.size()) {
                 // The stream's batch size has changed since the first attempt.
-                add(EncodedRecords.encode(part.subList(stored - index, part.size()), part.body().codec()), stored);
+                add(
+                        EncodedRecords.encode(
+                                part.subList(stored - index, part.size()),
+                                part.body().codec()),
+                        stored);
             }
             index += part.size();
         }

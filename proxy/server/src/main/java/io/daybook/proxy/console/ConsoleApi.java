@@ -105,7 +105,8 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
         }
         if (path.startsWith(TOPICS_PATH + "/")) {
             String name = path.substring(TOPICS_PATH.length() + 1);
-            Check.argument(Topics.isValidName(name), "'%s' is not a topic name; /api/v2/streams lists all streams", name);
+            Check.argument(
+                    Topics.isValidName(name), "'%s' is not a topic name; /api/v2/streams lists all streams", name);
             return respond(parameters, List.of("group"), () -> pages.topic(name, parameters.get("group")));
         }
         return switch (path) {

@@ -86,7 +86,8 @@ final class ConsoleResponses {
             @Nullable PartitionCounts partitions) {
 
         ConsumerRow withOldestUnread(long millis) {
-            return new ConsumerRow(stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis, partitions);
+            return new ConsumerRow(
+                    stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis, partitions);
         }
     }
 

@@ -63,7 +63,8 @@ record ListQuery<T>(String filter, Comparator<T> order, int skip, int limit, boo
     /** A partition matches only by its whole name. Otherwise, a search for a digit would find almost every topic. */
     boolean matches(TrackedTopic topic) {
         return matches(topic.first().name())
-                || topic.partitions().stream().anyMatch(partition -> partition.name().equalsIgnoreCase(filter));
+                || topic.partitions().stream()
+                        .anyMatch(partition -> partition.name().equalsIgnoreCase(filter));
     }
 
     /** Sorts the rows and returns the requested page. Rows that compare equal keep their order. */

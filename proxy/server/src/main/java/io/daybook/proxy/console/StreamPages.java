@@ -86,7 +86,8 @@ final class StreamPages {
         Predicate<StreamRow> hasId = withIds(parameters);
         Supplier<List<StreamRow>> selected = () -> sources(query).stream()
                 .filter(query::matches)
-                .filter(topic -> topic.partitions().stream().map(TrackedStream::row).anyMatch(hasId))
+                .filter(topic ->
+                        topic.partitions().stream().map(TrackedStream::row).anyMatch(hasId))
                 .map(TrackedTopic::row)
                 .toList();
         return refreshPage(query, selected, StreamRow::name).thenApply(current -> {
@@ -97,9 +98,12 @@ final class StreamPages {
 
     /** In a list by topic, a group counts as one consumer of each topic. */
     private StreamTotals totals(ListQuery<?> query) {
-        int consumers = sources(query).stream().mapToInt(topic -> topic.consumers().size()).sum();
+        int consumers = sources(query).stream()
+                .mapToInt(topic -> topic.consumers().size())
+                .sum();
         StreamTotals all = tracker.totals();
-        return new StreamTotals(all.streams(), all.measured(), all.bytes(), all.recordsPerSecond(), consumers, all.lag());
+        return new StreamTotals(
+                all.streams(), all.measured(), all.bytes(), all.recordsPerSecond(), consumers, all.lag());
     }
 
     private static Predicate<StreamRow> withIds(QueryParams parameters) {
@@ -117,15 +121,18 @@ final class StreamPages {
     private List<TrackedTopic> sources(ListQuery<?> query) {
         return query.byTopic()
                 ? grouping.all()
-                : tracker.streams().stream().map(stream -> new TrackedTopic(List.of(stream))).toList();
+                : tracker.streams().stream()
+                        .map(stream -> new TrackedTopic(List.of(stream)))
+                        .toList();
     }
 
     Promise<ConsumerList> consumers(QueryParams parameters) {
         ListQuery<ConsumerRow> query = ListQuery.parse(parameters, CONSUMER_COLUMNS);
-        return refreshPage(query, () -> consumerRows(query), ConsumerRow::stream).thenApply(current -> {
-            List<ConsumerRow> rows = consumerRows(query);
-            return new ConsumerList(current, rows.size(), query.page(rows), tracker.groupsProblem());
-        });
+        return refreshPage(query, () -> consumerRows(query), ConsumerRow::stream)
+                .thenApply(current -> {
+                    List<ConsumerRow> rows = consumerRows(query);
+                    return new ConsumerList(current, rows.size(), query.page(rows), tracker.groupsProblem());
+                });
     }
 
     private List<ConsumerRow> consumerRows(ListQuery<ConsumerRow> query) {
@@ -157,7 +164,8 @@ final class StreamPages {
 
     private List<TrackedStream> withPartitions(List<TrackedStream> shown) {
         List<TrackedStream> all = new ArrayList<>(shown);
-        all.addAll(leastRecent(shown.stream().flatMap(first -> grouping.topicOf(first).partitions().stream().skip(1))));
+        all.addAll(leastRecent(shown.stream()
+                .flatMap(first -> grouping.topicOf(first).partitions().stream().skip(1))));
         return all;
     }
 
@@ -193,10 +201,13 @@ final class StreamPages {
     Promise<TopicDetails> topic(String name, @Nullable String group) {
         return loop.adopt(namespace.open(name)).thenCompose(exists -> {
             TrackedStream first = tracker.track(name);
-            List<String> known = grouping.topicOf(first).partitions().stream().map(TrackedStream::name).toList();
+            List<String> known = grouping.topicOf(first).partitions().stream()
+                    .map(TrackedStream::name)
+                    .toList();
             return loop.<Void>adopt(namespace.cache().markActive(known))
                     .thenCompose(marked -> awaitBriefly(tracker.readAll(List.of(first))))
-                    .thenCompose(counted -> awaitBriefly(tracker.refresh(leastRecent(grouping.topicOf(first).partitions().stream()))))
+                    .thenCompose(counted ->
+                            awaitBriefly(tracker.refresh(leastRecent(grouping.topicOf(first).partitions().stream()))))
                     .thenApply(refreshed -> topicDetails(grouping.topicOf(first), group));
         });
     }

@@ -162,7 +162,8 @@ final class TrackedStream {
                 status == null ? null : Long.toString(head),
                 status == null ? null : Long.toString(tail),
                 consumers.stream()
-                        .filter(consumer -> consumer.members() != null && consumer.name().equals(group))
+                        .filter(consumer ->
+                                consumer.members() != null && consumer.name().equals(group))
                         .findFirst()
                         .orElse(null));
     }

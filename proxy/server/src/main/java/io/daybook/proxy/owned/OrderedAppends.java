@@ -62,7 +62,14 @@ final class OrderedAppends implements Appends {
      * @param hops how many proxies have already forwarded the session
      * @param paced see {@link OwnedStreams#openPacedSession}
      */
-    OrderedAppends(OwnedStreams streams, OtherProxies proxies, String self, Target target, int hops, boolean paced, Loop loop) {
+    OrderedAppends(
+            OwnedStreams streams,
+            OtherProxies proxies,
+            String self,
+            Target target,
+            int hops,
+            boolean paced,
+            Loop loop) {
         this.streams = streams;
         this.proxies = proxies;
         this.self = self;
@@ -259,7 +266,8 @@ final class OrderedAppends implements Appends {
     private boolean awaitSpace(Throwable firstFailure) {
         // A full queue also fails the earlier requests that have yet to reach the writer, with Closed.
         if (!paced
-                || !(firstFailure instanceof StreamException.Throttled || firstFailure instanceof StreamException.Closed)
+                || !(firstFailure instanceof StreamException.Throttled
+                        || firstFailure instanceof StreamException.Closed)
                 || !inFlight.stream().allMatch(Request::isCertainlyNotStored)
                 || inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled)) {
             return false;

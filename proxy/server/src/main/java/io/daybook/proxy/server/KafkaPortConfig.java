@@ -51,6 +51,10 @@ public record KafkaPortConfig(int port, @Nullable HostPort advertised, boolean a
         } catch (IllegalArgumentException malformed) {
             section.problem("advertised", "is '%s', but must be HOST:PORT".formatted(advertised));
         }
-        return new KafkaPortConfig(port, address, section.bool("auto-create", true), section.integer("default-partitions", 1, 1, Topics.PARTITIONS_MAX));
+        return new KafkaPortConfig(
+                port,
+                address,
+                section.bool("auto-create", true),
+                section.integer("default-partitions", 1, 1, Topics.PARTITIONS_MAX));
     }
 }

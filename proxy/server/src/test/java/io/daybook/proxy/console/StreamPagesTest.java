@@ -55,7 +55,8 @@ class StreamPagesTest {
     @Test
     void groupsOnlyRealPartitionsAcrossPagesAndSearches() {
         TopicInfo orders = create("orders", 3);
-        List.of("orders-eu", "orders/3", "orders/01", "plain", "plain/1").forEach(name -> Awaiting.real(namespace.create(name)));
+        List.of("orders-eu", "orders/3", "orders/01", "plain", "plain/1")
+                .forEach(name -> Awaiting.real(namespace.create(name)));
 
         awaitNames("by=topic&skip=2", "orders/01", "orders/3", "plain", "plain/1");
         awaitNames("by=topic&limit=2", "orders", "orders-eu");
@@ -90,7 +91,13 @@ class StreamPagesTest {
         groups = new ConsumerGroups(
                 List.of(billing),
                 IntStream.of(2, 10)
-                        .mapToObj(index -> new GroupOffset(billing, "orders", index, orders.partitions().get(index).id(), 1, 0))
+                        .mapToObj(index -> new GroupOffset(
+                                billing,
+                                "orders",
+                                index,
+                                orders.partitions().get(index).id(),
+                                1,
+                                0))
                         .toList());
         onLoop(tracker::scan);
 
@@ -98,10 +105,14 @@ class StreamPagesTest {
         TopicDetails details = onLoop(() -> pages.topic("orders", "billing"));
 
         assertThat(list.streams())
-                .extracting(row -> row.status().records(), row -> row.status().lag(), row -> row.status().bytes())
+                .extracting(
+                        row -> row.status().records(),
+                        row -> row.status().lag(),
+                        row -> row.status().bytes())
                 .containsExactly(tuple(12L, 10L, list.totals().bytes()));
         assertThat(list.totals().consumers()).isEqualTo(2);
-        assertThat(details.partitions()).extracting(PartitionRow::tail)
+        assertThat(details.partitions())
+                .extracting(PartitionRow::tail)
                 .containsExactly("0", "0", "5", "0", "0", "0", "0", "0", "0", "0", "7", "0");
         assertThat(details.partitions().get(2).group().lag()).isEqualTo(4);
         assertThat(onLoop(() -> pages.consumers(QueryParams.of("by", "topic"))).consumers())
@@ -117,7 +128,8 @@ class StreamPagesTest {
         append("d/499", 3);
 
         assertThat(list("by=topic").totals().measured()).isLessThan(1_000);
-        Awaiting.until("all partitions are measured", () -> list("by=topic").totals().measured() == 2_500);
+        Awaiting.until(
+                "all partitions are measured", () -> list("by=topic").totals().measured() == 2_500);
 
         awaitNames("by=topic&sort=-records", "d", "a", "b", "c", "e");
     }
@@ -136,7 +148,10 @@ class StreamPagesTest {
     private void awaitNames(String query, String... names) {
         Awaiting.until(
                 query + " lists " + List.of(names),
-                () -> list(query).streams().stream().map(StreamRow::name).toList().equals(List.of(names)));
+                () -> list(query).streams().stream()
+                        .map(StreamRow::name)
+                        .toList()
+                        .equals(List.of(names)));
     }
 
     private StreamList list(String query) {

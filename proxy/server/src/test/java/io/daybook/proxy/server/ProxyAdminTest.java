@@ -129,7 +129,8 @@ class ProxyAdminTest {
                 assertThat(send("GET", admin + path, token, "").statusCode()).isEqualTo(200);
                 assertThat(send("GET", withoutToken + path, token, "").body()).contains("set proxy.admin.folder");
             }
-            assertThat(send("GET", admin + "/api/v2/topics/orders", "", "").statusCode()).isEqualTo(401);
+            assertThat(send("GET", admin + "/api/v2/topics/orders", "", "").statusCode())
+                    .isEqualTo(401);
             assertThat(send("GET", admin + "/api/v2/streams/0123456789abcdef", "", "")
                             .statusCode())
                     .isEqualTo(401);

@@ -60,7 +60,8 @@ final class AlterConfigsHandler implements ApiHandler {
 
     /** Serves AlterConfigs, which sets the configs that it names and deletes all others. */
     CompletableFuture<AlterConfigsResponse> replace(KafkaRequest request) {
-        AlterConfigsRequestData data = request.message(AlterConfigsRequest.class).data();
+        AlterConfigsRequestData data =
+                request.message(AlterConfigsRequest.class).data();
         List<AlterConfigsResource> resources =
                 data.resources().stream().map(AlterConfigsHandler::incremental).toList();
         return alterAll(request.caller(), resources, true, data.validateOnly())
@@ -79,10 +80,12 @@ final class AlterConfigsHandler implements ApiHandler {
                 .setResourceType(resource.resourceType())
                 .setResourceName(resource.resourceName());
         for (AlterConfigsRequestData.AlterableConfig config : resource.configs()) {
-            converted.configs().add(new AlterableConfig()
-                    .setName(config.name())
-                    .setValue(config.value())
-                    .setConfigOperation(OpType.SET.id()));
+            converted
+                    .configs()
+                    .add(new AlterableConfig()
+                            .setName(config.name())
+                            .setValue(config.value())
+                            .setConfigOperation(OpType.SET.id()));
         }
         return converted;
     }
@@ -131,7 +134,10 @@ final class AlterConfigsHandler implements ApiHandler {
     }
 
     private CompletableFuture<AlterConfigsResourceResponse> alter(
-            Caller caller, AlterConfigsResource resource, Function<TopicInfo, UnaryOperator<TopicConfig>> plan, boolean validateOnly) {
+            Caller caller,
+            AlterConfigsResource resource,
+            Function<TopicInfo, UnaryOperator<TopicConfig>> plan,
+            boolean validateOnly) {
         return topics.configureFrom(caller, resource.resourceName(), plan, validateOnly)
                 .whenComplete((altered, failure) -> catalog.invalidate(resource.resourceName()))
                 .thenApply(altered -> result(resource, ApiError.NONE));
@@ -181,8 +187,8 @@ final class AlterConfigsHandler implements ApiHandler {
     private static void checkKeepsRecords(
             TopicSetting setting, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
         Object current = setting.getter().apply(partition);
-        boolean setByKafkaClient =
-                setting.declared(first).isPresent() && current.equals(setting.getter().apply(first));
+        boolean setByKafkaClient = setting.declared(first).isPresent()
+                && current.equals(setting.getter().apply(first));
         if (!setByKafkaClient && TopicSettingTable.lowersRetention(setting, partition, defaults)) {
             throw new StreamException.Invalid(
                     "omitting %s would lower it from %s to the default of %s, and delete records; name it in the request"

@@ -31,16 +31,18 @@ final class BrokerConfigs {
     List<DescribeConfigsResourceResult> describe(TopicConfig defaults, boolean synonyms) {
         List<DescribeConfigsResourceResult> all = new ArrayList<>();
         for (TopicSetting setting : TopicSettingTable.all()) {
-            setting.brokerName().ifPresent(name ->
-                    all.add(entry(name, setting.value(defaults), setting.wireType(), ConfigSource.DEFAULT_CONFIG)));
+            setting.brokerName()
+                    .ifPresent(name -> all.add(
+                            entry(name, setting.value(defaults), setting.wireType(), ConfigSource.DEFAULT_CONFIG)));
         }
         settings.forEach((name, value) ->
                 all.add(entry(name, value.toString(), typeOf(value), ConfigSource.STATIC_BROKER_CONFIG)));
         if (synonyms) {
-            all.forEach(entry -> entry.synonyms().add(new DescribeConfigsSynonym()
-                    .setName(entry.name())
-                    .setValue(entry.value())
-                    .setSource(entry.configSource())));
+            all.forEach(entry -> entry.synonyms()
+                    .add(new DescribeConfigsSynonym()
+                            .setName(entry.name())
+                            .setValue(entry.value())
+                            .setSource(entry.configSource())));
         }
         all.sort(Comparator.comparing(DescribeConfigsResourceResult::name));
         return all;
@@ -53,7 +55,8 @@ final class BrokerConfigs {
         return value instanceof Boolean ? ConfigType.BOOLEAN : ConfigType.STRING;
     }
 
-    private static DescribeConfigsResourceResult entry(String name, String value, ConfigType type, ConfigSource source) {
+    private static DescribeConfigsResourceResult entry(
+            String name, String value, ConfigType type, ConfigSource source) {
         return new DescribeConfigsResourceResult()
                 .setName(name)
                 .setValue(value)

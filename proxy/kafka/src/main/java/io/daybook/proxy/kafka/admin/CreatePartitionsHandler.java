@@ -43,7 +43,8 @@ final class CreatePartitionsHandler implements ApiHandler {
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
         AdminErrors.checkExistingTopic(caller, Action.CREATE, topic.name());
         if (topic.assignments() != null && !topic.assignments().isEmpty()) {
-            ReplicaAssignments.check(topic.assignments().stream().map(each -> each.brokerIds()).toList());
+            ReplicaAssignments.check(
+                    topic.assignments().stream().map(each -> each.brokerIds()).toList());
         }
         return topics.grow(caller, topic.name(), topic.count(), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))

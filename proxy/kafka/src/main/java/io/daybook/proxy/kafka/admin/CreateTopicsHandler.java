@@ -51,8 +51,7 @@ final class CreateTopicsHandler implements ApiHandler {
         CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
         // A count that is invalid by itself fails only its topic.
         long partitions = data.topics().stream()
-                .mapToLong(
-                        topic -> partitions(topic) > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
+                .mapToLong(topic -> partitions(topic) > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
                 .sum();
         return RequestItems.serveDistinct(
                         data.topics(),
@@ -60,7 +59,7 @@ final class CreateTopicsHandler implements ApiHandler {
                         topic -> {
                             check(request.caller(), topic, partitions);
                             return defaults.thenCompose(
-                                    config -> create(request.caller(), topic, config, data.validateOnly()))
+                                            config -> create(request.caller(), topic, config, data.validateOnly()))
                                     .exceptionallyCompose(failure -> failAsExisting(request.caller(), topic, failure));
                         },
                         CreateTopicsHandler::failed)
@@ -75,7 +74,9 @@ final class CreateTopicsHandler implements ApiHandler {
         if (!topic.assignments().isEmpty()) {
             return topic.assignments().size();
         }
-        return topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS ? defaultPartitions : topic.numPartitions();
+        return topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS
+                ? defaultPartitions
+                : topic.numPartitions();
     }
 
     private static void check(Caller caller, CreatableTopic topic, long requestPartitions) {
@@ -87,10 +88,12 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     /** Reports an existing topic rather than invalid arguments, because applications ignore only the former error. */
-    private CompletableFuture<CreatableTopicResult> failAsExisting(Caller caller, CreatableTopic topic, Throwable failure) {
+    private CompletableFuture<CreatableTopicResult> failAsExisting(
+            Caller caller, CreatableTopic topic, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         return cause instanceof ApiException || cause instanceof StreamException.Invalid
-                ? topics.validateCreate(caller, topic.name(), 1).thenCompose(vacant -> CompletableFuture.failedFuture(cause))
+                ? topics.validateCreate(caller, topic.name(), 1)
+                        .thenCompose(vacant -> CompletableFuture.failedFuture(cause))
                 : CompletableFuture.failedFuture(cause);
     }
 
@@ -124,7 +127,9 @@ final class CreateTopicsHandler implements ApiHandler {
     private static int replicationFactor(CreatableTopic topic) {
         return topic.assignments().isEmpty()
                 ? Math.max(topic.replicationFactor(), 1)
-                : ReplicaAssignments.factor(topic.assignments().stream().map(each -> each.brokerIds()).toList());
+                : ReplicaAssignments.factor(topic.assignments().stream()
+                        .map(each -> each.brokerIds())
+                        .toList());
     }
 
     private CompletableFuture<CreatableTopicResult> create(

@@ -56,19 +56,21 @@ final class DescribeConfigsHandler implements ApiHandler {
     private static Collection<DescribeConfigsResource> merged(List<DescribeConfigsResource> resources) {
         Map<List<Object>, DescribeConfigsResource> merged = new LinkedHashMap<>();
         for (DescribeConfigsResource resource : resources) {
-            merged.merge(List.of(resource.resourceType(), resource.resourceName()), resource.duplicate(), (first, next) -> {
-                if (requestsAll(first) || requestsAll(next)) {
-                    return first.setConfigurationKeys(null);
-                }
-                first.configurationKeys().addAll(next.configurationKeys());
-                return first;
-            });
+            merged.merge(
+                    List.of(resource.resourceType(), resource.resourceName()), resource.duplicate(), (first, next) -> {
+                        if (requestsAll(first) || requestsAll(next)) {
+                            return first.setConfigurationKeys(null);
+                        }
+                        first.configurationKeys().addAll(next.configurationKeys());
+                        return first;
+                    });
         }
         return merged.values();
     }
 
     private static boolean requestsAll(DescribeConfigsResource resource) {
-        return resource.configurationKeys() == null || resource.configurationKeys().isEmpty();
+        return resource.configurationKeys() == null
+                || resource.configurationKeys().isEmpty();
     }
 
     private CompletableFuture<List<DescribeConfigsResourceResult>> describe(
@@ -77,7 +79,8 @@ final class DescribeConfigsHandler implements ApiHandler {
             CompletableFuture<TopicConfig> defaults,
             boolean synonyms) {
         ConfigResource.Type type = ConfigResource.Type.forId(resource.resourceType());
-        Predicate<String> requested = name -> requestsAll(resource) || resource.configurationKeys().contains(name);
+        Predicate<String> requested =
+                name -> requestsAll(resource) || resource.configurationKeys().contains(name);
         if (type == ConfigResource.Type.BROKER && broker.isSelf(resource.resourceName())) {
             return defaults.thenApply(config -> broker.describe(config, synonyms).stream()
                     .filter(entry -> requested.test(entry.name()))
@@ -112,17 +115,15 @@ final class DescribeConfigsHandler implements ApiHandler {
             if (source == ConfigSource.TOPIC_CONFIG) {
                 entry.synonyms().add(synonym(setting.name(), entry.value(), source));
             }
-            setting.brokerName().ifPresent(name ->
-                    entry.synonyms().add(synonym(name, setting.value(defaults), ConfigSource.DEFAULT_CONFIG)));
+            setting.brokerName()
+                    .ifPresent(name ->
+                            entry.synonyms().add(synonym(name, setting.value(defaults), ConfigSource.DEFAULT_CONFIG)));
         }
         return entry;
     }
 
     private static DescribeConfigsSynonym synonym(String name, String value, ConfigSource source) {
-        return new DescribeConfigsSynonym()
-                .setName(name)
-                .setValue(value)
-                .setSource(source.id());
+        return new DescribeConfigsSynonym().setName(name).setValue(value).setSource(source.id());
     }
 
     private static DescribeConfigsResult result(DescribeConfigsResource resource, ApiError error) {

@@ -39,45 +39,60 @@ final class ReassignmentsHandler implements ApiHandler {
     @Override
     public CompletableFuture<AlterPartitionReassignmentsResponse> handle(KafkaRequest request) {
         return RequestItems.serveDistinct(
-                        request.message(AlterPartitionReassignmentsRequest.class).data().topics(),
+                        request.message(AlterPartitionReassignmentsRequest.class)
+                                .data()
+                                .topics(),
                         ReassignableTopic::name,
                         topic -> reassign(request.caller(), topic),
                         (topic, failure) -> result(topic, AdminErrors.of(failure, Errors.INVALID_REPLICA_ASSIGNMENT)))
-                .thenApply(results -> new AlterPartitionReassignmentsResponse(
-                        new AlterPartitionReassignmentsResponseData().setErrorMessage(null).setResponses(results)));
+                .thenApply(
+                        results -> new AlterPartitionReassignmentsResponse(new AlterPartitionReassignmentsResponseData()
+                                .setErrorMessage(null)
+                                .setResponses(results)));
     }
 
     private CompletableFuture<ReassignableTopicResponse> reassign(Caller caller, ReassignableTopic topic) {
         AdminErrors.checkTopic(caller, Action.CONFIGURE, topic.name());
-        return topics.configureFrom(caller, topic.name(), found -> {
-                    int factor = replicationFactor(topic.partitions(), found.partitions().size());
-                    return config -> config.withReplicationFactor(factor);
-                }, false)
+        return topics.configureFrom(
+                        caller,
+                        topic.name(),
+                        found -> {
+                            int factor = replicationFactor(
+                                    topic.partitions(), found.partitions().size());
+                            return config -> config.withReplicationFactor(factor);
+                        },
+                        false)
                 .whenComplete((changed, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(changed -> result(topic, ApiError.NONE));
     }
 
     private static int replicationFactor(List<ReassignablePartition> named, int partitions) {
         if (named.stream().anyMatch(partition -> partition.replicas() == null)) {
-            throw new NoReassignmentInProgressException("a reassignment completes immediately, and cannot be cancelled");
+            throw new NoReassignmentInProgressException(
+                    "a reassignment completes immediately, and cannot be cancelled");
         }
-        List<Integer> indexes = named.stream().map(ReassignablePartition::partitionIndex).sorted().toList();
+        List<Integer> indexes = named.stream()
+                .map(ReassignablePartition::partitionIndex)
+                .sorted()
+                .toList();
         if (!indexes.equals(IntStream.range(0, partitions).boxed().toList())) {
             throw new InvalidReplicaAssignmentException(
                     "a reassignment only sets the replication factor of a whole topic; name each of its %d partitions once"
                             .formatted(partitions));
         }
-        return ReplicaAssignments.factor(named.stream().map(ReassignablePartition::replicas).toList());
+        return ReplicaAssignments.factor(
+                named.stream().map(ReassignablePartition::replicas).toList());
     }
 
     private static ReassignableTopicResponse result(ReassignableTopic topic, ApiError error) {
         ReassignableTopicResponse result = new ReassignableTopicResponse().setName(topic.name());
         for (ReassignablePartition partition : topic.partitions()) {
             // A message for each partition would make the response much larger than the request.
-            result.partitions().add(new ReassignablePartitionResponse()
-                    .setPartitionIndex(partition.partitionIndex())
-                    .setErrorCode(error.error().code())
-                    .setErrorMessage(result.partitions().isEmpty() ? error.message() : null));
+            result.partitions()
+                    .add(new ReassignablePartitionResponse()
+                            .setPartitionIndex(partition.partitionIndex())
+                            .setErrorCode(error.error().code())
+                            .setErrorMessage(result.partitions().isEmpty() ? error.message() : null));
         }
         return result;
     }

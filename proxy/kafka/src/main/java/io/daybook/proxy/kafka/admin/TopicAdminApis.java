@@ -57,10 +57,18 @@ public final class TopicAdminApis {
         apis.add(ApiKeys.ALTER_CONFIGS, 0, 2, alter::replace);
         apis.add(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0, new ReassignmentsHandler(topics, catalog));
         // A partition moves without copying data, so no reassignment is ever in progress.
-        apis.add(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, request -> CompletableFuture.completedFuture(
-                new ListPartitionReassignmentsResponse(new ListPartitionReassignmentsResponseData().setErrorMessage(null))));
+        apis.add(
+                ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+                0,
+                0,
+                request -> CompletableFuture.completedFuture(new ListPartitionReassignmentsResponse(
+                        new ListPartitionReassignmentsResponseData().setErrorMessage(null))));
         // No quota can be set through Kafka's protocol. kafka-python infers the broker's version from this API.
-        apis.add(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, request -> CompletableFuture.completedFuture(
-                new DescribeClientQuotasResponse(new DescribeClientQuotasResponseData().setErrorMessage(null))));
+        apis.add(
+                ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+                0,
+                1,
+                request -> CompletableFuture.completedFuture(new DescribeClientQuotasResponse(
+                        new DescribeClientQuotasResponseData().setErrorMessage(null))));
     }
 }

@@ -36,8 +36,13 @@ record TopicSetting(
             ConfigDef.Type type,
             Function<TopicConfig, Object> getter,
             BiFunction<TopicConfig, Object, TopicConfig> setter) {
-        this(name, type, getter, setter, (config, defaults) ->
-                setter.apply(config, ConfigDef.parseType(name, getter.apply(defaults).toString(), type)));
+        this(
+                name,
+                type,
+                getter,
+                setter,
+                (config, defaults) -> setter.apply(
+                        config, ConfigDef.parseType(name, getter.apply(defaults).toString(), type)));
     }
 
     /** Returns the value as a client has set it, or else the value that is in effect. */

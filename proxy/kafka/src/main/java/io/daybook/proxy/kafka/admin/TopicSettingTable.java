@@ -45,16 +45,14 @@ final class TopicSettingTable {
                 "segment.bytes",
                 stream -> stream.segmentSizeMax().bytes(),
                 (stream, bytes) -> stream.withSegmentSizeMax(DataSize.bytes(bytes)));
-        number(
-                "segment.ms",
-                stream -> stream.segmentAgeMax().toMillis(),
-                TopicSettingTable::segmentAge);
+        number("segment.ms", stream -> stream.segmentAgeMax().toMillis(), TopicSettingTable::segmentAge);
         add(new TopicSetting(
                 Topic.MAX_MESSAGE_BYTES,
                 INT,
                 topic -> Topic.maxMessageBytesOf(topic.stream()),
                 (topic, bytes) -> recordSize(topic, (Integer) bytes),
-                (topic, defaults) -> recordSize(topic, defaults.stream().recordSizeMax().bytes())));
+                (topic, defaults) ->
+                        recordSize(topic, defaults.stream().recordSizeMax().bytes())));
         add(new TopicSetting(
                 Topic.TIMESTAMP_TYPE,
                 STRING,

@@ -42,7 +42,8 @@ public final class ConnectionState implements AutoCloseable {
 
     /** Returns how much longer the connection is throttled, or zero. */
     public Duration throttleTime() {
-        return Duration.ofNanos(Math.max(0, throttledUntilNanos - executor.ticker().nanoTime()));
+        return Duration.ofNanos(
+                Math.max(0, throttledUntilNanos - executor.ticker().nanoTime()));
     }
 
     /** Returns the attachment of a type, which is created at its first use. */

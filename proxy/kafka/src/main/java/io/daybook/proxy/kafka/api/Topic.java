@@ -47,7 +47,9 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
     /** Returns {@code max.message.bytes} as it was set, unless the stream's record size limit was changed later. */
     public int maxMessageBytes() {
         String declared = settings.declared().get(MAX_MESSAGE_BYTES);
-        return declared != null && recordSizeFor(Integer.parseInt(declared)) == config.recordSizeMax().bytes()
+        return declared != null
+                        && recordSizeFor(Integer.parseInt(declared))
+                                == config.recordSizeMax().bytes()
                 ? Integer.parseInt(declared)
                 : maxMessageBytesOf(config);
     }

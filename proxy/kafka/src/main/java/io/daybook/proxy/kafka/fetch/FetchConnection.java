@@ -58,7 +58,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     }
 
     private static int turnsMax(FetchComponents components) {
-        long affordable = components.readers().isScarce() ? 0 : components.responses().capacity() / BUDGET_BYTES_PER_TURN;
+        long affordable =
+                components.readers().isScarce() ? 0 : components.responses().capacity() / BUDGET_BYTES_PER_TURN;
         return (int) Math.max(TURNS_MIN, Math.min(TURNS_MAX, affordable));
     }
 
@@ -68,8 +69,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         try {
             wanted = session.apply(message, request.version());
         } catch (ApiException refused) {
-            return CompletableFuture.completedFuture(FetchResponse.of(
-                    new FetchResponseData().setErrorCode(Errors.forException(refused).code())));
+            return CompletableFuture.completedFuture(FetchResponse.of(new FetchResponseData()
+                    .setErrorCode(Errors.forException(refused).code())));
         }
         PendingFetch fetch = new PendingFetch(request, wanted, this, order, components, clock.nanos() - respondedNanos);
         current = fetch;
@@ -143,7 +144,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
                 discard(target);
             } else if (idleNanos > SUSPEND_AFTER_NANOS && budget.used() > budget.capacity() / IDLE_MEMORY_DIVISOR) {
                 reader.suspend();
-            } else if (idleNanos > SUSPEND_AFTER_NANOS && (current != null || now - respondedNanos < SUSPEND_AFTER_NANOS)) {
+            } else if (idleNanos > SUSPEND_AFTER_NANOS
+                    && (current != null || now - respondedNanos < SUSPEND_AFTER_NANOS)) {
                 // The consumer is fetching other partitions.
                 reader.offerTurn();
             }

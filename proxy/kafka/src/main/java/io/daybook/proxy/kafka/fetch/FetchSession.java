@@ -119,13 +119,16 @@ final class FetchSession {
 
     /** Returns the response to the last request, without the results that the client already knows. */
     FetchResponseData respond(FetchRequestData request, Map<FetchTarget, PartitionData> results) {
-        boolean inSession = id != FetchMetadata.INVALID_SESSION_ID && request.sessionEpoch() != FetchMetadata.FINAL_EPOCH;
+        boolean inSession =
+                id != FetchMetadata.INVALID_SESSION_ID && request.sessionEpoch() != FetchMetadata.FINAL_EPOCH;
         Map<FetchTarget.TopicKey, FetchableTopicResponse> topics = new LinkedHashMap<>();
         results.forEach((target, result) -> {
             if (!inSession || report(target, result)) {
                 topics.computeIfAbsent(
                                 target.topic(),
-                                topic -> new FetchableTopicResponse().setTopic(topic.name()).setTopicId(topic.id()))
+                                topic -> new FetchableTopicResponse()
+                                        .setTopic(topic.name())
+                                        .setTopicId(topic.id()))
                         .partitions()
                         .add(result);
             }

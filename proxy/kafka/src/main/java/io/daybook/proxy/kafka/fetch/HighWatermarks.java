@@ -142,7 +142,8 @@ final class HighWatermarks implements MetadataCache.Listener {
             Description known = last;
             OptionalLong own = components
                     .owned()
-                    .acknowledgedTail(known == null ? stream.name() : known.info().name(), stream.id());
+                    .acknowledgedTail(
+                            known == null ? stream.name() : known.info().name(), stream.id());
             return own.isEmpty() && known != null && isSettled(known) && (recheckOverdue || isCurrent(known))
                     ? OptionalLong.of(known.info().tail())
                     : own;
@@ -200,7 +201,8 @@ final class HighWatermarks implements MetadataCache.Listener {
                 // The stream is not acquired, because a direct writer may return to it.
                 return inLane(() -> metadata.recoverIfOwnerless(stream.id()).thenCompose(done -> latestOffset()));
             }
-            boolean self = owner.instanceId().equals(components.namespace().registry().instanceId());
+            boolean self =
+                    owner.instanceId().equals(components.namespace().registry().instanceId());
             if (self && checksLeft > 0) {
                 // The writer is opening or closing. A barrier would acquire a stream again that is being released.
                 return Async.delay(loop, TRANSITION_BACKOFF).thenCompose(due -> resolve(checksLeft - 1));

@@ -92,7 +92,8 @@ final class ListOffsetsHandler implements ApiHandler {
         if (lastStart.expired(components.loop().clock())) {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
-        if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+        if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
+                || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
             return streams.describe(stream).thenApply(info -> Found.withoutTime(info.head()));
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
@@ -105,7 +106,9 @@ final class ListOffsetsHandler implements ApiHandler {
         // Finding the latest offset also makes all acknowledged records visible to the search.
         return latest.find(stream).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
-            return timestamp == ListOffsetsRequest.MAX_TIMESTAMP ? search.largest(lastStart) : search.firstFrom(timestamp);
+            return timestamp == ListOffsetsRequest.MAX_TIMESTAMP
+                    ? search.largest(lastStart)
+                    : search.firstFrom(timestamp);
         });
     }
 }

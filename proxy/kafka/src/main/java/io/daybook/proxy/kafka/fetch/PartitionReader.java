@@ -388,7 +388,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
         OptionalLong acknowledged = check.poll();
         if (acknowledged.isPresent()) {
             Source current = source;
-            long readable = current == null ? tail : components.reads().progress(current.follower).tail();
+            long readable = current == null
+                    ? tail
+                    : components.reads().progress(current.follower).tail();
             tail = Math.max(tail, acknowledged.getAsLong());
             existingEnd = promptFetch && readable > 0 ? readable : tail;
         }

@@ -146,7 +146,8 @@ final class PendingFetch {
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
-        this.recordBytesMax = (int) Math.max(1, Math.min(message.maxBytes(), affordableBytes(wanted.keySet(), components)));
+        this.recordBytesMax =
+                (int) Math.max(1, Math.min(message.maxBytes(), affordableBytes(wanted.keySet(), components)));
         wanted.forEach((target, position) -> slots.put(target, new Slot(target, position, order.rank(target))));
         this.ranked = new ArrayList<>(slots.values());
         ranked.sort(Comparator.comparingLong(slot -> slot.rank));
@@ -155,7 +156,9 @@ final class PendingFetch {
     private static long affordableBytes(Set<FetchTarget> targets, FetchComponents components) {
         long overhead = RESPONSE_OVERHEAD_BYTES;
         for (FetchTarget target : targets) {
-            overhead += PARTITION_OVERHEAD_BYTES + TOPIC_OVERHEAD_BYTES + target.topic().name().length();
+            overhead += PARTITION_OVERHEAD_BYTES
+                    + TOPIC_OVERHEAD_BYTES
+                    + target.topic().name().length();
         }
         long share = components.responses().capacity() / RESPONSE_BUDGET_DIVISOR;
         return Math.max(RESPONSE_LIMIT_BYTES_MIN, Math.min(RESPONSE_LIMIT_BYTES_MAX, share)) - overhead;
@@ -205,7 +208,9 @@ final class PendingFetch {
             Topic topic = completedLookup.join();
             TopicPartition partition = new TopicPartition(topic.name(), slot.target.index());
             LogStream stream = components.streams().stream(topic, partition.partition());
-            if (current == null || !current.stream().equals(stream.id()) || !current.partition().equals(partition)) {
+            if (current == null
+                    || !current.stream().equals(stream.id())
+                    || !current.partition().equals(partition)) {
                 use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
         } catch (UnknownTopicOrPartitionException noSuchPartition) {
@@ -259,7 +264,8 @@ final class PendingFetch {
             }
             bytes += slot.availableBytes();
         }
-        boolean hasSpace = bytes == 0 || (bytes < recordBytesMax && !components.responses().isScarce());
+        boolean hasSpace =
+                bytes == 0 || (bytes < recordBytesMax && !components.responses().isScarce());
         if (hasSpace) {
             readers.passTurns();
         }
@@ -294,7 +300,8 @@ final class PendingFetch {
 
     /** Returns the nanoseconds until the next check if offsets or records that exist are awaited, and otherwise 0. */
     private long waitForExisting(long now, boolean empty, boolean hasSpace) {
-        // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's records.
+        // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's
+        // records.
         long holdNanos = empty || pauseNanos > WatermarkCheck.TIMEOUT_NANOS
                 ? WatermarkCheck.TIMEOUT_NANOS
                 : WatermarkCheck.HOLD_NANOS;
@@ -353,7 +360,8 @@ final class PendingFetch {
                 continue;
             }
             reader.onDue();
-            if (!permitted.computeIfAbsent(reader.partition().topic(), name -> request.caller().permits(Action.READ, name))) {
+            if (!permitted.computeIfAbsent(
+                    reader.partition().topic(), name -> request.caller().permits(Action.READ, name))) {
                 refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED);
             }
         }
@@ -399,9 +407,8 @@ final class PendingFetch {
 
     private PartitionData result(Slot slot) {
         PartitionReader reader = slot.reader;
-        PartitionData result = new PartitionData()
-                .setPartitionIndex(slot.target.index())
-                .setRecords(slot.records);
+        PartitionData result =
+                new PartitionData().setPartitionIndex(slot.target.index()).setRecords(slot.records);
         Errors error = slot.records.sizeInBytes() > 0 ? Errors.NONE : slot.error();
         if (reader != null) {
             reader.onResponse();

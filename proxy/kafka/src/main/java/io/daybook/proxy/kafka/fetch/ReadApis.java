@@ -43,7 +43,10 @@ public final class ReadApis {
         apis.add(ApiKeys.FETCH, 4, 18, request -> {
             ConnectionState connection = request.connection();
             return connection
-                    .attachment(FetchConnection.class, () -> new FetchConnection(shared, new FetchSession(sessionBytes, sessionIds), connection.executor()))
+                    .attachment(
+                            FetchConnection.class,
+                            () -> new FetchConnection(
+                                    shared, new FetchSession(sessionBytes, sessionIds), connection.executor()))
                     .fetch(request);
         });
         apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, components));

@@ -1,6 +1,5 @@
 package io.daybook.proxy.kafka.fetch;
 
-
 /**
  * Decides how long a response that could be sent waits for the existing records of one partition.
  *

@@ -30,7 +30,8 @@ final class TimestampSearch {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final int SCAN_BYTES = 256 << 10;
     // A truncation during a search must give a retriable error.
-    private static final ReaderOptions STORED = ReaderOptions.skipping(Gap.Reason.TRUNCATED).withStored(true);
+    private static final ReaderOptions STORED =
+            ReaderOptions.skipping(Gap.Reason.TRUNCATED).withStored(true);
 
     private final LogStream stream;
     private final long end;
@@ -54,7 +55,8 @@ final class TimestampSearch {
 
     /** Finds the first record at or after a time. */
     CompletableFuture<Found> firstFrom(long timestamp) {
-        return withReader(StartPosition.eventTime(timestamp), ReaderOptions.DEFAULT, reader -> readFirst(reader, timestamp));
+        return withReader(
+                StartPosition.eventTime(timestamp), ReaderOptions.DEFAULT, reader -> readFirst(reader, timestamp));
     }
 
     /**
@@ -77,7 +79,8 @@ final class TimestampSearch {
     private static CompletableFuture<Long> readLargestTime(StreamReader reader) {
         return reader.next(1, 1, READ_TIMEOUT).thenApply(records -> {
             checkComplete(reader, records);
-            BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(records.batches().get(0).bytes()));
+            BatchHeader header = RecordFormat.readHeader(
+                    Unpooled.wrappedBuffer(records.batches().get(0).bytes()));
             return header.eventTimes() ? header.maxEventTime() : header.timestamp();
         });
     }
@@ -116,9 +119,11 @@ final class TimestampSearch {
         Reservation memory = components.tails().memory().readers().newReservation();
         Loop loop = components.loop(stream.id());
         return memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop)
-                .thenCompose(granted ->
-                        granted ? stream.openReader(start, options) : CompletableFuture.failedFuture(memory.rejection()))
-                .thenCompose(reader -> Async.on(loop, () -> read.apply(reader)).whenComplete((found, failure) -> reader.close()))
+                .thenCompose(granted -> granted
+                        ? stream.openReader(start, options)
+                        : CompletableFuture.failedFuture(memory.rejection()))
+                .thenCompose(reader ->
+                        Async.on(loop, () -> read.apply(reader)).whenComplete((found, failure) -> reader.close()))
                 .whenComplete((found, failure) -> memory.close());
     }
 

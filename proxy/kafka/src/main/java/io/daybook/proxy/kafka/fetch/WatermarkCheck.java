@@ -82,21 +82,26 @@ final class WatermarkCheck {
         querying = true;
         long fetch = fetches;
         long startedNanos = clock.nanos();
-        watermark.query().whenComplete((offset, failure) -> executor.execute(() -> {
-            if (failure != null) {
-                LOG.debug("cannot confirm the high watermark of partition {}: {}", partition, failure.getMessage());
-                executor.schedule(this::endQuery, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
-                return;
-            }
-            if (fetch == fetches) {
-                confirmed = OptionalLong.of(offset);
-            }
-            // If a late result ended the wait, a slow owner would delay every fetch and confirm none.
-            if (fetch == fetches || clock.nanos() - startedNanos < HOLD_NANOS) {
-                waitingSinceNanos = OptionalLong.empty();
-            }
-            endQuery();
-        }));
+        watermark
+                .query()
+                .whenComplete((offset, failure) -> executor.execute(() -> {
+                    if (failure != null) {
+                        LOG.debug(
+                                "cannot confirm the high watermark of partition {}: {}",
+                                partition,
+                                failure.getMessage());
+                        executor.schedule(this::endQuery, RETRY_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
+                        return;
+                    }
+                    if (fetch == fetches) {
+                        confirmed = OptionalLong.of(offset);
+                    }
+                    // If a late result ended the wait, a slow owner would delay every fetch and confirm none.
+                    if (fetch == fetches || clock.nanos() - startedNanos < HOLD_NANOS) {
+                        waitingSinceNanos = OptionalLong.empty();
+                    }
+                    endQuery();
+                }));
     }
 
     private void endQuery() {

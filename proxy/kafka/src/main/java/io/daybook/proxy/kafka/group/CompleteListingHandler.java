@@ -39,8 +39,10 @@ record CompleteListingHandler(GroupLogs logs, CoordinatorElections elections, Br
 
     /** The coordinator leaves out a shard from which it has resigned in the meantime, and reports no error. */
     private CompletableFuture<AbstractResponse> list(KafkaRequest request, Collection<GroupShard> counted) {
-        return listing.handle(request).thenApply(response ->
-                counted.stream().allMatch(GroupShard::isActive) ? Objects.requireNonNull(response) : loading(request));
+        return listing.handle(request)
+                .thenApply(response -> counted.stream().allMatch(GroupShard::isActive)
+                        ? Objects.requireNonNull(response)
+                        : loading(request));
     }
 
     private static AbstractResponse loading(KafkaRequest request) {

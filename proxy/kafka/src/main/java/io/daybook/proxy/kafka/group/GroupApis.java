@@ -59,7 +59,11 @@ public final class GroupApis implements AutoCloseable {
                 new ConfirmingHandler(elections, new OffsetCommitHandler(catalog, elections)));
         apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog, elections)::delete));
         apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog, elections)::fetch));
-        apis.add(ApiKeys.LIST_GROUPS, 0, 5, new CompleteListingHandler(logs, elections, brokers, withCoordinator(GroupAdminHandlers::list)));
+        apis.add(
+                ApiKeys.LIST_GROUPS,
+                0,
+                5,
+                new CompleteListingHandler(logs, elections, brokers, withCoordinator(GroupAdminHandlers::list)));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));
         apis.add(ApiKeys.DELETE_GROUPS, 0, 2, withCoordinator(GroupAdminHandlers::delete));
@@ -77,7 +81,9 @@ public final class GroupApis implements AutoCloseable {
                 "group.consumer.session.timeout.ms", config.consumerGroupSessionTimeoutMs(),
                 "group.consumer.heartbeat.interval.ms", config.consumerGroupHeartbeatIntervalMs(),
                 "offset.metadata.max.bytes", config.offsetMetadataMaxSize(),
-                "offsets.retention.minutes", Math.toIntExact(Duration.ofMillis(config.offsetsRetentionMs()).toMinutes()),
+                "offsets.retention.minutes",
+                        Math.toIntExact(
+                                Duration.ofMillis(config.offsetsRetentionMs()).toMinutes()),
                 "offsets.topic.num.partitions", GroupLogs.COUNT);
     }
 

@@ -186,9 +186,10 @@ public final class GroupLogs implements AutoCloseable {
      */
     public CompletableFuture<Boolean> awaitCoordinators(IntPredicate servedHere, Predicate<String> reachable) {
         BooleanSupplier complete = () -> discovered
-                && streams.entrySet().stream().allMatch(each -> each.getValue().isOwner()
-                        ? servedHere.test(each.getKey())
-                        : each.getValue().otherOwner().filter(reachable).isPresent());
+                && streams.entrySet().stream()
+                        .allMatch(each -> each.getValue().isOwner()
+                                ? servedHere.test(each.getKey())
+                                : each.getValue().otherOwner().filter(reachable).isPresent());
         return Async.on(loop, () -> poll(complete, Deadline.after(loop.clock(), COORDINATORS_TIMEOUT)));
     }
 

@@ -69,12 +69,14 @@ final class DescribeLogDirsHandler implements ApiHandler {
     private final Loop loop;
     private final Cache<StreamRef, Measurement> measurements;
 
-    DescribeLogDirsHandler(CachingTopicCatalog catalog, RegisteredBrokers brokers, StreamOperations streams, Loop loop) {
+    DescribeLogDirsHandler(
+            CachingTopicCatalog catalog, RegisteredBrokers brokers, StreamOperations streams, Loop loop) {
         this.catalog = catalog;
         this.brokers = brokers;
         this.streams = streams;
         this.loop = loop;
-        this.measurements = Caches.builder(loop.clock()).maximumSize(MEASUREMENTS_MAX).build();
+        this.measurements =
+                Caches.builder(loop.clock()).maximumSize(MEASUREMENTS_MAX).build();
     }
 
     @Override
@@ -114,15 +116,19 @@ final class DescribeLogDirsHandler implements ApiHandler {
             this.caller = caller;
             this.all = request.isAllTopicPartitions();
             if (!all) {
-                request.data().topics().forEach(topic ->
-                        requested.computeIfAbsent(topic.topic(), name -> new HashSet<>()).addAll(topic.partitions()));
+                request.data()
+                        .topics()
+                        .forEach(topic -> requested
+                                .computeIfAbsent(topic.topic(), name -> new HashSet<>())
+                                .addAll(topic.partitions()));
             }
         }
 
         CompletableFuture<DescribeLogDirsResult> run() {
             CompletableFuture<List<String>> names =
                     all ? catalog.names() : CompletableFuture.completedFuture(List.copyOf(requested.keySet()));
-            return names.thenCompose(found -> forEach(found.stream().filter(this::isVisible).toList(), this::select))
+            return names.thenCompose(found ->
+                            forEach(found.stream().filter(this::isVisible).toList(), this::select))
                     .thenCompose(selected -> forEach(led, this::report))
                     .thenApply(reported -> new DescribeLogDirsResult().setTopics(List.copyOf(results.values())));
         }
@@ -132,40 +138,51 @@ final class DescribeLogDirsHandler implements ApiHandler {
         }
 
         private <T> CompletableFuture<Void> forEach(List<T> items, Function<T, CompletableFuture<Void>> step) {
-            return Async.forEach(loop, items, PARALLELISM, item -> deadline.expired(loop.clock())
-                    ? CompletableFuture.failedFuture(new TimeoutException("measuring partitions took too long"))
-                    : step.apply(item).exceptionallyCompose(DescribeLogDirsHandler::omitIfMissing));
+            return Async.forEach(
+                    loop,
+                    items,
+                    PARALLELISM,
+                    item -> deadline.expired(loop.clock())
+                            ? CompletableFuture.failedFuture(new TimeoutException("measuring partitions took too long"))
+                            : step.apply(item).exceptionallyCompose(DescribeLogDirsHandler::omitIfMissing));
         }
 
         private CompletableFuture<Void> select(String name) {
-            return loop.<Topic>adopt(catalog.topic(name, CachingTopicCatalog.LIST_MAX_AGE)).thenAccept(topic -> {
-                for (Topic.Partition partition : topic.partitions()) {
-                    if ((all || requested.getOrDefault(name, Set.of()).contains(partition.index()))
-                            && brokers.leaderOf(partition).equals(Optional.of(brokers.self()))) {
-                        led.add(new LedPartition(name, partition));
-                    }
-                }
-            });
+            return loop.<Topic>adopt(catalog.topic(name, CachingTopicCatalog.LIST_MAX_AGE))
+                    .thenAccept(topic -> {
+                        for (Topic.Partition partition : topic.partitions()) {
+                            if ((all || requested.getOrDefault(name, Set.of()).contains(partition.index()))
+                                    && brokers.leaderOf(partition).equals(Optional.of(brokers.self()))) {
+                                led.add(new LedPartition(name, partition));
+                            }
+                        }
+                    });
         }
 
         private CompletableFuture<Void> report(LedPartition each) {
-            return loop.<Long>adopt(measure(each.partition().stream())).thenAccept(bytes -> results
-                    .computeIfAbsent(each.topic(), name -> new DescribeLogDirsTopic().setName(name))
-                    .partitions()
-                    .add(new DescribeLogDirsPartition()
-                            .setPartitionIndex(each.partition().index())
-                            .setPartitionSize(bytes)));
+            return loop.<Long>adopt(measure(each.partition().stream()))
+                    .thenAccept(bytes -> results.computeIfAbsent(
+                                    each.topic(), name -> new DescribeLogDirsTopic().setName(name))
+                            .partitions()
+                            .add(new DescribeLogDirsPartition()
+                                    .setPartitionIndex(each.partition().index())
+                                    .setPartitionSize(bytes)));
         }
 
         private CompletableFuture<Long> measure(StreamRef stream) {
             long now = loop.clock().nanos();
-            long ageNanosMax = Duration.ofSeconds(led.size() / MEASUREMENTS_PER_SECOND).toNanos();
+            long ageNanosMax =
+                    Duration.ofSeconds(led.size() / MEASUREMENTS_PER_SECOND).toNanos();
             Measurement last = measurements.getIfPresent(stream);
             if (last == null
                     || last.bytes().isCompletedExceptionally()
                     || (last.bytes().isDone() && now - last.startNanos() >= ageNanosMax)) {
-                last = new Measurement(now, streams.describe(caller, stream)
-                        .thenApply(info -> info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum()));
+                last = new Measurement(
+                        now,
+                        streams.describe(caller, stream)
+                                .thenApply(info -> info.segments().stream()
+                                        .mapToLong(StreamInfo.Segment::bytes)
+                                        .sum()));
                 measurements.put(stream, last);
             }
             return last.bytes().copy();

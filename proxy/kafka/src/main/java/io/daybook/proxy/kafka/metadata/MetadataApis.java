@@ -52,7 +52,12 @@ public final class MetadataApis implements AutoCloseable {
      * @param components the components of this proxy
      */
     public MetadataApis(
-            ApiRegistry apis, HostPort address, boolean autoCreate, int partitions, StreamService service, ProxyComponents components) {
+            ApiRegistry apis,
+            HostPort address,
+            boolean autoCreate,
+            int partitions,
+            StreamService service,
+            ProxyComponents components) {
         MetadataCache cache = components.namespace().cache();
         this.catalog = new CachingTopicCatalog(components.namespace().topics(), cache, components.loop());
         this.loop = components.loop();
@@ -82,7 +87,11 @@ public final class MetadataApis implements AutoCloseable {
         AutoCreation creation = autoCreate ? new AutoCreation(service, catalog, partitions) : null;
         apis.add(ApiKeys.METADATA, 0, 12, withBrokers(new MetadataHandler(catalog, brokers, creation, loop)));
         apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, withBrokers(new DescribeClusterHandler(brokers)));
-        apis.add(ApiKeys.DESCRIBE_LOG_DIRS, 1, 5, withBrokers(new DescribeLogDirsHandler(catalog, brokers, service.streams(), loop)));
+        apis.add(
+                ApiKeys.DESCRIBE_LOG_DIRS,
+                1,
+                5,
+                withBrokers(new DescribeLogDirsHandler(catalog, brokers, service.streams(), loop)));
     }
 
     /** Delays requests until the brokers are known. A proxy that has just started would name only itself. */

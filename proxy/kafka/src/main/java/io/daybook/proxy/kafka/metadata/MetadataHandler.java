@@ -93,7 +93,10 @@ final class MetadataHandler implements ApiHandler {
                 .setLeaderEpoch(NO_LEADER_EPOCH);
         return brokers.leaderOf(partition)
                 .map(leader -> brokers.replicas(leader, replicationFactor))
-                .map(replicas -> described.setLeaderId(replicas.get(0)).setReplicaNodes(replicas).setIsrNodes(replicas))
+                .map(replicas -> described
+                        .setLeaderId(replicas.get(0))
+                        .setReplicaNodes(replicas)
+                        .setIsrNodes(replicas))
                 .orElseGet(() -> described.setLeaderId(NO_LEADER).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code()));
     }
 
@@ -197,7 +200,8 @@ final class MetadataHandler implements ApiHandler {
                     .setName(topic.name())
                     .setTopicId(topic.id())
                     .setPartitions(topic.partitions().stream()
-                            .map(partition -> MetadataHandler.this.describe(partition, topic.settings().replicationFactor()))
+                            .map(partition -> MetadataHandler.this.describe(
+                                    partition, topic.settings().replicationFactor()))
                             .toList())
                     .setTopicAuthorizedOperations(
                             message.data().includeTopicAuthorizedOperations()

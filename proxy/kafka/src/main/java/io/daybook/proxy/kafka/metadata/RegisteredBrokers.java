@@ -167,7 +167,11 @@ final class RegisteredBrokers implements Brokers {
         }
         List<Node> others = new ArrayList<>(all());
         Collections.rotate(others, -others.indexOf(leader));
-        return Stream.concat(Stream.of(leader), others.stream()).map(Node::id).distinct().limit(count).toList();
+        return Stream.concat(Stream.of(leader), others.stream())
+                .map(Node::id)
+                .distinct()
+                .limit(count)
+                .toList();
     }
 
     /** Returns whether {@code address} is the URL of a draining proxy. */

@@ -79,7 +79,8 @@ final class BatchConversion {
      * @throws ApiException if the batch is malformed, or is of a kind that the stream cannot store
      * @throws StreamException.TooLarge if the batch or one of its records exceeds a limit
      */
-    static Result convert(@Nullable BaseRecords sent, short version, BatchRules rules, boolean oldest, long memoryBytes) {
+    static Result convert(
+            @Nullable BaseRecords sent, short version, BatchRules rules, boolean oldest, long memoryBytes) {
         if (!(sent instanceof MemoryRecords records)) {
             throw new InvalidRecordException("the request has no record batch for the partition");
         }

@@ -59,7 +59,12 @@ final class BatchDecompression implements AutoCloseable {
      * @param blockBytesMax the memory for a Snappy block, which can only be decompressed as a whole
      * @param tooLarge creates the failure for more than {@code bytesMax} of output
      */
-    BatchDecompression(CompressionType type, ByteBuffer records, int bytesMax, long blockBytesMax, Supplier<StreamException> tooLarge) {
+    BatchDecompression(
+            CompressionType type,
+            ByteBuffer records,
+            int bytesMax,
+            long blockBytesMax,
+            Supplier<StreamException> tooLarge) {
         this.type = type;
         this.compressed = records;
         this.bytesMax = bytesMax;
@@ -72,7 +77,8 @@ final class BatchDecompression implements AutoCloseable {
             count(records.remaining());
         } else {
             long expected = (long) EXPECTED_RATIO * records.remaining();
-            window = ByteBuffer.allocate((int) Math.min(INITIAL_BYTES_MAX, expected)).limit(0);
+            window = ByteBuffer.allocate((int) Math.min(INITIAL_BYTES_MAX, expected))
+                    .limit(0);
         }
     }
 
@@ -165,7 +171,9 @@ final class BatchDecompression implements AutoCloseable {
     private void ensureSpace(int bytes) {
         int unread = window.remaining();
         if (window.capacity() - unread < bytes) {
-            window = ByteBuffer.allocate(unread + Math.max(unread, bytes)).put(window).flip();
+            window = ByteBuffer.allocate(unread + Math.max(unread, bytes))
+                    .put(window)
+                    .flip();
         } else if (window.capacity() - window.limit() < bytes) {
             window.compact().flip();
         }

@@ -31,12 +31,15 @@ record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequire
 
     /** Returns whether a batch that was sent with {@code sentBytes} may contain a record of this size. */
     boolean allowsRecord(int sentBytes, int recordBytes) {
-        return sentBytes <= maxMessageBytes || recordBytes <= config.recordSizeMax().bytes();
+        return sentBytes <= maxMessageBytes
+                || recordBytes <= config.recordSizeMax().bytes();
     }
 
     /** Returns how many bytes of encoded records fit into one batch of the stream. */
     int partBytesMax() {
-        return config.batchSizeMax().intBytes() - RecordFormat.headerBytes(config.eventTimes()) - RecordFormat.FRAME_BYTES;
+        return config.batchSizeMax().intBytes()
+                - RecordFormat.headerBytes(config.eventTimes())
+                - RecordFormat.FRAME_BYTES;
     }
 
     StreamException batchTooLarge(int sentBytes) {

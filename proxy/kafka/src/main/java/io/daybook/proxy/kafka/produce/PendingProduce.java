@@ -65,13 +65,27 @@ final class PendingProduce {
     private record TopicLookup(TopicProduceData data, CompletableFuture<Topic> topic) {}
 
     private record Batch(
-            Topic topic, PartitionProduceData data, PartitionProduceResponse result, ConversionMemory.Charge charge, ProducerOrder.Arrival arrival) {}
+            Topic topic,
+            PartitionProduceData data,
+            PartitionProduceResponse result,
+            ConversionMemory.Charge charge,
+            ProducerOrder.Arrival arrival) {}
 
     private record Append(
-            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result, ProducerOrder.Arrival arrival, int records, boolean split) {}
+            Topic topic,
+            Session session,
+            CompletableFuture<AppendResult> stored,
+            PartitionProduceResponse result,
+            ProducerOrder.Arrival arrival,
+            int records,
+            boolean split) {}
 
     PendingProduce(
-            KafkaRequest request, TopicCatalog topics, StreamService service, ConversionMemory memory, ProducerOrder order) {
+            KafkaRequest request,
+            TopicCatalog topics,
+            StreamService service,
+            ConversionMemory memory,
+            ProducerOrder order) {
         this.request = request;
         this.produce = request.message(ProduceRequest.class);
         this.topics = topics;
@@ -198,7 +212,11 @@ final class PendingProduce {
         ConversionMemory.Charge charge = sent.charge();
         int sentBytes = data.records() == null ? 0 : data.records().sizeInBytes();
         BatchConversion.Result conversion = BatchConversion.convert(
-                data.records(), request.version(), BatchRules.of(topic), sent.arrival().isOldest(), charge.allowance(sentBytes));
+                data.records(),
+                request.version(),
+                BatchRules.of(topic),
+                sent.arrival().isOldest(),
+                charge.allowance(sentBytes));
         if (conversion instanceof BatchConversion.Measured measured) {
             return charge.awaitSpace(measured.plainBytes());
         }
@@ -211,7 +229,14 @@ final class PendingProduce {
         }
         CompletableFuture<AppendResult> stored =
                 session.append(batch).whenComplete((result, failure) -> charge.close());
-        appends.add(new Append(topic, session, stored, sent.result(), sent.arrival(), batch.records().size(), batch.records().parts().size() > 1));
+        appends.add(new Append(
+                topic,
+                session,
+                stored,
+                sent.result(),
+                sent.arrival(),
+                batch.records().size(),
+                batch.records().parts().size() > 1));
         return null;
     }
 

@@ -20,7 +20,8 @@ final class KafkaApis implements AutoCloseable {
 
     KafkaApis(
             ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
-        MetadataApis metadata = new MetadataApis(apis, address, config.kafka().autoCreate(), config.kafka().defaultPartitions(), service, components);
+        MetadataApis metadata = new MetadataApis(
+                apis, address, config.kafka().autoCreate(), config.kafka().defaultPartitions(), service, components);
         closers.push(metadata::close);
         TopicAdminApis.register(
                 apis, service.topics(), metadata.catalog(), metadata.brokers().self(), config.kafka(), brokerConfigs());

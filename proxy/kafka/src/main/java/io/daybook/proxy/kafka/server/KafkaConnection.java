@@ -130,7 +130,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         this.client = client;
         this.resources = resources;
         this.metrics = metrics;
-        this.frames = new RequestFrames(resources.memory().requests(), resources.apis(), loop, this::scheduleAdvance, this::abortLater);
+        this.frames = new RequestFrames(
+                resources.memory().requests(), resources.apis(), loop, this::scheduleAdvance, this::abortLater);
         this.sender = new ResponseSender(channel, resources.memory().responses(), this::abortLater);
         this.merged = new MergedProduceResponse(resources.memory().responses());
         this.access = new ConnectionAccess(

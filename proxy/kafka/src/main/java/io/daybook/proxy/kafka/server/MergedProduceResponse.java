@@ -79,7 +79,8 @@ final class MergedProduceResponse implements AutoCloseable {
         if (unchargedBytes > UNCHARGED_BYTES_MAX) {
             if (memory.budget().used() > memory.budget().capacity() / 2 * 3) {
                 throw new Disconnect(
-                        Disconnect.Reason.OVERLOADED, String.valueOf(memory.rejection().getMessage()));
+                        Disconnect.Reason.OVERLOADED,
+                        String.valueOf(memory.rejection().getMessage()));
             }
             memory.resize(memory.bytes() + unchargedBytes);
             unchargedBytes = 0;

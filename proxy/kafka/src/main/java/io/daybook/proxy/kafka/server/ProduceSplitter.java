@@ -43,7 +43,11 @@ final class ProduceSplitter {
      * @param batchBytes the size of the batch, which is next in the input and which the caller must consume
      * @param refusal why the batch was skipped, or null
      */
-    record Part(RequestHeader header, ProduceRequestData data, int batchBytes, @Nullable String refusal) {
+    record Part(
+            RequestHeader header,
+            ProduceRequestData data,
+            int batchBytes,
+            @Nullable String refusal) {
         boolean isLast() {
             return data.topicData().isEmpty();
         }
@@ -223,7 +227,9 @@ final class ProduceSplitter {
 
     private void readText(int length, Consumer<@Nullable String> then) {
         check(length <= Short.MAX_VALUE, "a string is too long");
-        read(Math.max(0, length), text -> then.accept(length < 0 ? null : UTF_8.decode(text).toString()));
+        read(
+                Math.max(0, length),
+                text -> then.accept(length < 0 ? null : UTF_8.decode(text).toString()));
     }
 
     /** Reads the length of an array or a batch, which is negative for null. */

@@ -49,7 +49,8 @@ final class RequestFrames implements AutoCloseable {
     private static final byte[] EMPTY = {};
 
     /** A request without its size field, or the batch of {@code part}. The receiver must close {@code memory}. */
-    record Frame(ByteBuffer bytes, Reservation memory, @Nullable Part part) {
+    record Frame(
+            ByteBuffer bytes, Reservation memory, @Nullable Part part) {
         short apiKey() {
             return part == null ? bytes.getShort(0) : ApiKeys.PRODUCE.id;
         }
@@ -80,7 +81,8 @@ final class RequestFrames implements AutoCloseable {
      * @param resume called when {@link #poll} can continue after a wait for memory
      * @param disconnect closes the connection; called on any thread
      */
-    RequestFrames(MemoryBudget budget, AnnouncedApis apis, Loop loop, Runnable resume, Consumer<Disconnect> disconnect) {
+    RequestFrames(
+            MemoryBudget budget, AnnouncedApis apis, Loop loop, Runnable resume, Consumer<Disconnect> disconnect) {
         this.budget = budget;
         this.apis = apis;
         this.loop = loop;
@@ -255,20 +257,19 @@ final class RequestFrames implements AutoCloseable {
         Reservation missing = budget.newReservation();
         awaited = missing;
         missing.expedite(light);
-        missing.reserve(charge(size) - memory.bytes(), MEMORY_TIMEOUT, loop)
-                .thenAccept(granted -> {
-                    if (awaited != missing) {
-                        return;
-                    }
-                    if (!granted) {
-                        disconnect.accept(overloaded());
-                        return;
-                    }
-                    memory.absorb(missing);
-                    awaited = null;
-                    fullyReserved = true;
-                    resume.run();
-                });
+        missing.reserve(charge(size) - memory.bytes(), MEMORY_TIMEOUT, loop).thenAccept(granted -> {
+            if (awaited != missing) {
+                return;
+            }
+            if (!granted) {
+                disconnect.accept(overloaded());
+                return;
+            }
+            memory.absorb(missing);
+            awaited = null;
+            fullyReserved = true;
+            resume.run();
+        });
     }
 
     private static long charge(int bytes) {

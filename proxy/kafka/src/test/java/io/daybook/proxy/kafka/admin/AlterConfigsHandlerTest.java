@@ -30,7 +30,9 @@ final class AlterConfigsHandlerTest {
                 GroupConnection connection = new GroupConnection(proxies.start(KafkaProxies.CONFIG));
                 Admin admin = proxies.admin();
                 Daybook daybook = GroupClients.connect(proxies)) {
-            admin.createTopics(List.of(new NewTopic("orders", 2, (short) 1))).all().get();
+            admin.createTopics(List.of(new NewTopic("orders", 2, (short) 1)))
+                    .all()
+                    .get();
             daybook.setDefaults(daybook.defaults().withRetention(SHORT));
             Map<String, String> both = Map.of("retention.ms", "86400000", "retention.bytes", "-1");
 
@@ -58,11 +60,14 @@ final class AlterConfigsHandlerTest {
         return daybook.describe(stream).config().retention();
     }
 
-    private static Map<Errors, Integer> replace(GroupConnection connection, Map<String, String> configs) throws IOException {
+    private static Map<Errors, Integer> replace(GroupConnection connection, Map<String, String> configs)
+            throws IOException {
         var config = new AlterConfigsRequest.Config(configs.entrySet().stream()
                 .map(each -> new AlterConfigsRequest.ConfigEntry(each.getKey(), each.getValue()))
                 .toList());
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
-        return connection.send(new AlterConfigsRequest.Builder(Map.of(topic, config), false), 2).errorCounts();
+        return connection
+                .send(new AlterConfigsRequest.Builder(Map.of(topic, config), false), 2)
+                .errorCounts();
     }
 }

@@ -28,7 +28,9 @@ final class ReassignmentsHandlerTest {
             proxies.start(KafkaProxies.CONFIG);
             var second = proxies.start(KafkaProxies.CONFIG);
             try (Admin admin = proxies.admin()) {
-                admin.createTopics(List.of(new NewTopic(topic, 2, (short) 1))).all().get();
+                admin.createTopics(List.of(new NewTopic(topic, 2, (short) 1)))
+                        .all()
+                        .get();
 
                 reassign(admin, List.of(List.of(1, 2), List.of(2, 1)));
                 awaitReplicas(admin, 2);
@@ -49,9 +51,11 @@ final class ReassignmentsHandlerTest {
 
             for (List<List<Integer>> invalid : List.of(
                     List.of(List.of(1)), List.of(List.of(1), List.of(1, 2)), List.of(List.of(1, 1), List.of(1, 2)))) {
-                assertThatThrownBy(() -> reassign(admin, invalid)).hasCauseInstanceOf(InvalidReplicaAssignmentException.class);
+                assertThatThrownBy(() -> reassign(admin, invalid))
+                        .hasCauseInstanceOf(InvalidReplicaAssignmentException.class);
             }
-            assertThatThrownBy(admin.alterPartitionReassignments(Map.of(new TopicPartition(topic, 0), Optional.empty())).all()::get)
+            assertThatThrownBy(admin.alterPartitionReassignments(Map.of(new TopicPartition(topic, 0), Optional.empty()))
+                            .all()::get)
                     .hasCauseInstanceOf(NoReassignmentInProgressException.class);
         }
     }
@@ -65,9 +69,14 @@ final class ReassignmentsHandlerTest {
     }
 
     private void awaitReplicas(Admin admin, int count) {
-        GroupClients.eventually().untilAsserted(() -> assertThat(admin.describeTopics(List.of(topic)).allTopicNames().get().values())
-                .flatMap(each -> each.partitions())
-                .hasSize(2)
-                .allSatisfy(partition -> assertThat(partition.replicas()).hasSize(count).startsWith(partition.leader())));
+        GroupClients.eventually()
+                .untilAsserted(() -> assertThat(admin.describeTopics(List.of(topic))
+                                .allTopicNames()
+                                .get()
+                                .values())
+                        .flatMap(each -> each.partitions())
+                        .hasSize(2)
+                        .allSatisfy(partition ->
+                                assertThat(partition.replicas()).hasSize(count).startsWith(partition.leader())));
     }
 }

@@ -159,8 +159,13 @@ final class TopicAdminApisTest {
     void fitsTheLargestTopicIntoTheTransactionsOfZooKeeper() throws Exception {
         String name = topic + "x".repeat(249 - topic.length());
         String replicas = "0:1,".repeat(8_000) + "0:1";
-        create(new NewTopic(name, 500, (short) 1).configs(Map.of(
-                "leader.replication.throttled.replicas", replicas, "follower.replication.throttled.replicas", replicas))).get();
+        create(new NewTopic(name, 500, (short) 1)
+                        .configs(Map.of(
+                                "leader.replication.throttled.replicas",
+                                replicas,
+                                "follower.replication.throttled.replicas",
+                                replicas)))
+                .get();
         AlterConfigOp change = new AlterConfigOp(new ConfigEntry("retention.ms", "1000"), OpType.SET);
 
         ADMIN.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, name), List.of(change)))
@@ -192,7 +197,8 @@ final class TopicAdminApisTest {
     void reportsAnInvalidNameAsUnknownWhenGrowingOrDeleting() {
         assertFails(ADMIN.deleteTopics(List.of("a b")).all(), UnknownTopicOrPartitionException.class);
         assertFails(
-                ADMIN.createPartitions(Map.of("a b", NewPartitions.increaseTo(2))).all(),
+                ADMIN.createPartitions(Map.of("a b", NewPartitions.increaseTo(2)))
+                        .all(),
                 UnknownTopicOrPartitionException.class);
     }
 
@@ -228,7 +234,9 @@ final class TopicAdminApisTest {
         create(new NewTopic(topic, Map.of(0, List.of(1), 1, List.of(2)))).get();
         assertThat(describe().get().partitions()).hasSize(2);
 
-        ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(3, List.of(List.of(1))))).all().get();
+        ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(3, List.of(List.of(1)))))
+                .all()
+                .get();
         assertThat(describe().get().partitions()).hasSize(3);
     }
 
@@ -237,7 +245,8 @@ final class TopicAdminApisTest {
         create(1, Map.of()).get();
 
         assertFails(
-                ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(2, List.of(List.of(1, 1, 1))))).all(),
+                ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(2, List.of(List.of(1, 1, 1)))))
+                        .all(),
                 InvalidReplicaAssignmentException.class);
     }
 
@@ -315,9 +324,18 @@ final class TopicAdminApisTest {
 
     @Test
     void appliesTheNearestValuesThatAStreamAllows() throws Exception {
-        create(2, Map.of(
-                "retention.ms", Long.toString(Long.MAX_VALUE), "retention.bytes", "0",
-                "segment.ms", "100", "max.message.bytes", "10485760")).get();
+        create(
+                        2,
+                        Map.of(
+                                "retention.ms",
+                                Long.toString(Long.MAX_VALUE),
+                                "retention.bytes",
+                                "0",
+                                "segment.ms",
+                                "100",
+                                "max.message.bytes",
+                                "10485760"))
+                .get();
 
         StreamConfig stream = streamConfig(1);
         assertThat(stream.retention()).isEqualTo(Retention.FOREVER.withSizeMax(DataSize.bytes(1)));
@@ -349,11 +367,14 @@ final class TopicAdminApisTest {
         create(1, Map.of("max.message.bytes", "5000")).get();
 
         Config config = ADMIN.describeConfigs(List.of(resource), new DescribeConfigsOptions().includeSynonyms(true))
-                .values().get(resource).get();
+                .values()
+                .get(resource)
+                .get();
 
         assertThat(config.get("max.message.bytes").synonyms())
                 .map(each -> each.source() + ":" + each.name() + "=" + each.value())
-                .containsExactly("DYNAMIC_TOPIC_CONFIG:max.message.bytes=5000", "DEFAULT_CONFIG:message.max.bytes=1048588");
+                .containsExactly(
+                        "DYNAMIC_TOPIC_CONFIG:max.message.bytes=5000", "DEFAULT_CONFIG:message.max.bytes=1048588");
     }
 
     @Test
@@ -373,8 +394,11 @@ final class TopicAdminApisTest {
             assertThat(producer.send(small).get().timestamp()).isEqualTo(5);
 
             alter(OpType.SET, "max.message.bytes", "100000").get();
-            await().ignoreExceptions().atMost(Duration.ofMinutes(1))
-                    .until(() -> producer.send(new ProducerRecord<>(topic, "x".repeat(50_000))).get().hasOffset());
+            await().ignoreExceptions()
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> producer.send(new ProducerRecord<>(topic, "x".repeat(50_000)))
+                            .get()
+                            .hasOffset());
 
             alter(OpType.SET, "message.timestamp.type", "LogAppendTime").get();
             assertThat(producer.send(small).get().timestamp()).isGreaterThan(5);
@@ -393,14 +417,17 @@ final class TopicAdminApisTest {
             for (String type : List.of("CreateTime", "LogAppendTime", "CreateTime")) {
                 alter(OpType.SET, "message.timestamp.type", type).get();
                 assertThat(overrides()).isEqualTo(Map.of("message.timestamp.type", type));
-                long time = producer.send(new ProducerRecord<>(topic, 1, 7L, null, null, List.of())).get().timestamp();
+                long time = producer.send(new ProducerRecord<>(topic, 1, 7L, null, null, List.of()))
+                        .get()
+                        .timestamp();
                 assertThat(time == 7).isEqualTo(type.equals("CreateTime"));
                 written.add(type + " " + time);
             }
             consumer.assign(List.of(partition));
             consumer.seek(partition, 0);
             await().pollInSameThread().until(() -> {
-                consumer.poll(Duration.ofMillis(100)).forEach(each -> read.add(each.timestampType() + " " + each.timestamp()));
+                consumer.poll(Duration.ofMillis(100))
+                        .forEach(each -> read.add(each.timestampType() + " " + each.timestamp()));
                 return read.size() >= written.size();
             });
         }
@@ -412,14 +439,22 @@ final class TopicAdminApisTest {
         create(1, Map.of()).get();
         DescribeConfigsRequestData request = new DescribeConfigsRequestData();
         for (String key : List.of("retention.ms", "segment.ms")) {
-            request.resources().add(new DescribeConfigsResource()
-                    .setResourceType(resource.type().id()).setResourceName(topic).setConfigurationKeys(List.of(key)));
+            request.resources()
+                    .add(new DescribeConfigsResource()
+                            .setResourceType(resource.type().id())
+                            .setResourceName(topic)
+                            .setConfigurationKeys(List.of(key)));
         }
 
-        try (GroupConnection connection = new GroupConnection(KafkaProxies.shared().first())) {
-            var response = (DescribeConfigsResponseData) connection.send(new DescribeConfigsRequest.Builder(request), 4).data();
+        try (GroupConnection connection =
+                new GroupConnection(KafkaProxies.shared().first())) {
+            var response = (DescribeConfigsResponseData) connection
+                    .send(new DescribeConfigsRequest.Builder(request), 4)
+                    .data();
             assertThat(response.results()).hasSize(1);
-            assertThat(response.results().get(0).configs()).map(each -> each.name()).containsExactly("retention.ms", "segment.ms");
+            assertThat(response.results().get(0).configs())
+                    .map(each -> each.name())
+                    .containsExactly("retention.ms", "segment.ms");
         }
     }
 
@@ -454,14 +489,16 @@ final class TopicAdminApisTest {
         assertThat(streamConfig(1)).isEqualTo(streamConfig(0));
     }
 
-    private static Map<Errors, Integer> replace(ConfigResource target, String retention, boolean validateOnly, int version)
-            throws IOException {
-        var config = new AlterConfigsRequest.Config(List.of(new AlterConfigsRequest.ConfigEntry("retention.ms", retention)));
+    private static Map<Errors, Integer> replace(
+            ConfigResource target, String retention, boolean validateOnly, int version) throws IOException {
+        var config =
+                new AlterConfigsRequest.Config(List.of(new AlterConfigsRequest.ConfigEntry("retention.ms", retention)));
         return send(new AlterConfigsRequest.Builder(Map.of(target, config), validateOnly), version);
     }
 
     private static Map<Errors, Integer> send(AbstractRequest.Builder<?> request, int version) throws IOException {
-        try (GroupConnection connection = new GroupConnection(KafkaProxies.shared().first())) {
+        try (GroupConnection connection =
+                new GroupConnection(KafkaProxies.shared().first())) {
             return connection.send(request, version).errorCounts();
         }
     }
@@ -469,15 +506,20 @@ final class TopicAdminApisTest {
     @Test
     void servesTheOldestVersionsThatKafkaServes() throws Exception {
         CreateTopicsRequestData create = new CreateTopicsRequestData();
-        create.topics().add(new CreatableTopic().setName(topic).setNumPartitions(1).setReplicationFactor((short) 3));
+        create.topics()
+                .add(new CreatableTopic().setName(topic).setNumPartitions(1).setReplicationFactor((short) 3));
         DescribeConfigsRequestData describe = new DescribeConfigsRequestData().setIncludeSynonyms(true);
         for (ConfigResource each : List.of(resource, broker())) {
-            describe.resources().add(new DescribeConfigsResource().setResourceType(each.type().id()).setResourceName(each.name()));
+            describe.resources()
+                    .add(new DescribeConfigsResource()
+                            .setResourceType(each.type().id())
+                            .setResourceName(each.name()));
         }
 
         assertThat(send(new CreateTopicsRequest.Builder(create), 2)).containsOnlyKeys(Errors.NONE);
         assertThat(send(new DescribeConfigsRequest.Builder(describe), 1)).containsOnlyKeys(Errors.NONE);
-        assertThat(send(new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()), 1)).containsOnlyKeys(Errors.NONE);
+        assertThat(send(new DescribeLogDirsRequest.Builder(new DescribeLogDirsRequestData()), 1))
+                .containsOnlyKeys(Errors.NONE);
     }
 
     @Test
@@ -495,7 +537,9 @@ final class TopicAdminApisTest {
     }
 
     private static ConfigResource broker() throws Exception {
-        return new ConfigResource(ConfigResource.Type.BROKER, ADMIN.describeCluster().controller().get().idString());
+        return new ConfigResource(
+                ConfigResource.Type.BROKER,
+                ADMIN.describeCluster().controller().get().idString());
     }
 
     @Test
@@ -503,11 +547,20 @@ final class TopicAdminApisTest {
         ConfigResource broker = broker();
         AlterConfigOp change = new AlterConfigOp(new ConfigEntry("log.retention.ms", "1"), OpType.SET);
 
-        assertThat(ADMIN.describeConfigs(List.of(broker)).values().get(broker).get().entries())
+        assertThat(ADMIN.describeConfigs(List.of(broker))
+                        .values()
+                        .get(broker)
+                        .get()
+                        .entries())
                 .allMatch(ConfigEntry::isReadOnly)
                 .map(entry -> entry.name() + "=" + entry.value())
-                .contains("node.id=" + broker.name(), "num.partitions=1", "auto.create.topics.enable=true",
-                        "log.retention.ms=-1", "min.insync.replicas=1", "offsets.retention.minutes=10080");
+                .contains(
+                        "node.id=" + broker.name(),
+                        "num.partitions=1",
+                        "auto.create.topics.enable=true",
+                        "log.retention.ms=-1",
+                        "min.insync.replicas=1",
+                        "offsets.retention.minutes=10080");
         assertFails(
                 ADMIN.incrementalAlterConfigs(Map.of(broker, List.of(change))).all(), InvalidRequestException.class);
         assertThat(replace(broker, "1", false, 0)).containsOnlyKeys(Errors.INVALID_REQUEST);
@@ -516,6 +569,9 @@ final class TopicAdminApisTest {
     @Test
     void hasNoReassignmentsAndNoQuotas() throws Exception {
         assertThat(ADMIN.listPartitionReassignments().reassignments().get()).isEmpty();
-        assertThat(ADMIN.describeClientQuotas(ClientQuotaFilter.all()).entities().get()).isEmpty();
+        assertThat(ADMIN.describeClientQuotas(ClientQuotaFilter.all())
+                        .entities()
+                        .get())
+                .isEmpty();
     }
 }

@@ -30,7 +30,9 @@ class FetchSessionTest {
     private FetchResponseData serve(FetchRequestData request, Errors error) {
         Map<FetchTarget, PartitionData> results = new LinkedHashMap<>();
         for (FetchTarget target : session.apply(request, VERSION).keySet()) {
-            results.put(target, new PartitionData().setErrorCode(error.code()).setHighWatermark(error == Errors.NONE ? 0 : -1));
+            results.put(
+                    target,
+                    new PartitionData().setErrorCode(error.code()).setHighWatermark(error == Errors.NONE ? 0 : -1));
         }
         return session.respond(request, results);
     }
@@ -60,7 +62,9 @@ class FetchSessionTest {
     void endsWithItsLastPartition() {
         serve(request(0, "a"), Errors.NONE);
         ForgottenTopic forgotten = new ForgottenTopic().setTopic("a").setPartitions(List.of(0));
-        assertThat(serve(request(1).setForgottenTopicsData(List.of(forgotten)), Errors.NONE).sessionId()).isZero();
+        assertThat(serve(request(1).setForgottenTopicsData(List.of(forgotten)), Errors.NONE)
+                        .sessionId())
+                .isZero();
         assertThat(memory.availablePermits()).isEqualTo(BYTES_FOR_TWO);
     }
 

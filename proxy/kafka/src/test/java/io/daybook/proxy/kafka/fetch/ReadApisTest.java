@@ -423,22 +423,29 @@ class ReadApisTest {
     void findsTheLargestTimestampAmongTheRemainingRecords() throws IOException {
         direct.create(topic, direct.defaults().join().withEventTimes(true)).join();
         assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(-1L, -1L);
-        producer.produce(topic, IntStream.of(10, 50, 50, 20, 30).mapToObj(time -> new SimpleRecord(time, new byte[1])).toList());
+        producer.produce(
+                topic,
+                IntStream.of(10, 50, 50, 20, 30)
+                        .mapToObj(time -> new SimpleRecord(time, new byte[1]))
+                        .toList());
         producer.produce(topic, List.of(new SimpleRecord(30, new byte[1])));
         assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(1L, 50L);
 
         client.deleteRecords(topic, 3);
-        eventually(() -> assertThat(special(ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP)).containsExactly(3L, -1L));
+        eventually(() ->
+                assertThat(special(ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP)).containsExactly(3L, -1L));
         assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(4L, 30L);
         assertThat(special(ListOffsetsRequest.LATEST_TIERED_TIMESTAMP)).containsExactly(-1L, -1L);
-        assertThat(special(ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP)).containsExactly(-1L, -1L);
+        assertThat(special(ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP))
+                .containsExactly(-1L, -1L);
         client.deleteRecords(topic, -1);
         eventually(() -> assertThat(special(ListOffsetsRequest.MAX_TIMESTAMP)).containsExactly(-1L, -1L));
     }
 
     /** Returns the offset and the timestamp that the latest version of ListOffsets finds. */
     private List<Long> special(long timestamp) throws IOException {
-        ListOffsetsPartitionResponse found = client.listOffsets(topic, List.of(0), timestamp, 11).get(0);
+        ListOffsetsPartitionResponse found =
+                client.listOffsets(topic, List.of(0), timestamp, 11).get(0);
         assertThat(found.errorCode()).isZero();
         return List.of(found.offset(), found.timestamp());
     }
@@ -447,7 +454,9 @@ class ReadApisTest {
     void fetchesByIdUntilTheTopicIsDeleted() throws IOException {
         createWith(topic, 3);
         FetchRequestData request = fetchOf(topic, 1);
-        request.topics().get(0).setTopicId(Topic.idOf(direct.describe(topic).join().id()));
+        request.topics()
+                .get(0)
+                .setTopicId(Topic.idOf(direct.describe(topic).join().id()));
         for (int version = 13; version <= 18; version++) {
             client.send(request, version);
             assertThat(offsets(client.receiveFetch().get(0))).containsExactly(1L, 2L);
@@ -477,8 +486,11 @@ class ReadApisTest {
         FetchRequestData unchanged = fetchOf(List.of()).setSessionId(full.sessionId());
         assertThat(client.fetch(unchanged.setSessionEpoch(1))).isEmpty();
         producer.produce(topic, 2);
-        assertThat(client.fetch(unchanged.setSessionEpoch(2))).map(WireClient::offsets).containsExactly(List.of(0L, 1L));
-        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(full.sessionId()).setSessionEpoch(3))).isEmpty();
+        assertThat(client.fetch(unchanged.setSessionEpoch(2)))
+                .map(WireClient::offsets)
+                .containsExactly(List.of(0L, 1L));
+        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(full.sessionId()).setSessionEpoch(3)))
+                .isEmpty();
         producer.send(unchanged.setSessionEpoch(4), 12);
         assertThat(((FetchResponse) producer.receive()).error()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
     }
@@ -513,10 +525,14 @@ class ReadApisTest {
         });
 
         FetchRequestData small = fetchOf(topics).setMaxBytes(1);
-        await().pollInSameThread().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(() -> {
-            advance(small, client.fetch(small));
-            return IntStream.range(0, 70).allMatch(i -> partition(small, i).fetchOffset() > 0);
-        });
+        await().pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> {
+                    advance(small, client.fetch(small));
+                    return IntStream.range(0, 70)
+                            .allMatch(i -> partition(small, i).fetchOffset() > 0);
+                });
         assertThat(IntStream.range(0, 70)).allMatch(i -> partition(small, i).fetchOffset() < 1_000);
     }
 
@@ -542,7 +558,8 @@ class ReadApisTest {
         MetadataUri uri = SharedCluster.uri();
         try (SilentRelay relay = SilentRelay.to(uri.servers().get(0));
                 KafkaProxies proxies = new KafkaProxies();
-                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+                Namespace namespace =
+                        Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
             MetadataUri relayed = new MetadataUri(List.of(relay.address()), uri.tree(), uri.root());
             try (WireClient owner = new WireClient(proxies.start(KafkaProxies.CONFIG, relayed))) {
                 namespace.create(topic).join();
@@ -568,7 +585,8 @@ class ReadApisTest {
                 KafkaProxies proxies = new KafkaProxies();
                 WireClient consumer = new WireClient(proxies.start(
                         KafkaProxies.CONFIG, new MetadataUri(List.of(relay.address()), uri.tree(), uri.root())));
-                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+                Namespace namespace =
+                        Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
             StreamWriter writer = create(namespace, topic);
             append(writer, 2);
             writer.close().join();
@@ -609,7 +627,9 @@ class ReadApisTest {
         client.send(fetchOf(List.of()).setSessionId(session).setSessionEpoch(2), 18);
         assertThat(client.receiveFetch()).map(ReadApisTest::error).containsExactly(Errors.UNKNOWN_TOPIC_ID);
 
-        request.topics().get(0).setTopicId(Topic.idOf(direct.describe(topic).join().id()));
+        request.topics()
+                .get(0)
+                .setTopicId(Topic.idOf(direct.describe(topic).join().id()));
         request.forgottenTopicsData().add(new ForgottenTopic().setTopicId(oldId).setPartitions(List.of(0)));
         client.send(request.setSessionId(session).setSessionEpoch(3), 18);
         assertThat(client.receiveFetch()).map(WireClient::offsets).containsExactly(List.of(3L, 4L));
@@ -622,7 +642,8 @@ class ReadApisTest {
         int session = ((FetchResponse) client.receive()).sessionId();
         FetchRequestData unchanged = fetchOf(List.of()).setSessionId(session).setSessionEpoch(1);
         assertThat(client.fetch(unchanged)).map(WireClient::offsets).containsExactly(List.of(0L, 1L));
-        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(session).setSessionEpoch(2))).isEmpty();
+        assertThat(client.fetch(fetchOf(topic, 2).setSessionId(session).setSessionEpoch(2)))
+                .isEmpty();
 
         producer.deleteRecords(topic, 1);
         unchanged.setSessionEpoch(2);

@@ -45,6 +45,8 @@ final class CompleteListingHandlerTest {
     }
 
     private static ListGroupsResponseData list(GroupConnection connection) throws IOException {
-        return (ListGroupsResponseData) connection.send(new ListGroupsRequest.Builder(new ListGroupsRequestData()), 4).data();
+        return (ListGroupsResponseData) connection
+                .send(new ListGroupsRequest.Builder(new ListGroupsRequestData()), 4)
+                .data();
     }
 }

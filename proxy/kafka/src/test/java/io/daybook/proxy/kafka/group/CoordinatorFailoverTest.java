@@ -158,7 +158,9 @@ final class CoordinatorFailoverTest {
                     producer.send(new ProducerRecord<>(topic, "x")).get();
                     assertThat(GroupClients.read(consumer, 1)).containsExactly("x");
                     consumer.commitSync();
-                    assertThat(clients.admin.listGroups().all().get()).map(each -> each.groupId()).containsExactly(group);
+                    assertThat(clients.admin.listGroups().all().get())
+                            .map(each -> each.groupId())
+                            .containsExactly(group);
                     for (ProxyProcess proxy : all) {
                         try (GroupConnection connection = new GroupConnection(proxy)) {
                             var find =

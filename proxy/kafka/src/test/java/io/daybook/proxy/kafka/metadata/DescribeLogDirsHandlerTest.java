@@ -28,15 +28,29 @@ final class DescribeLogDirsHandlerTest {
             proxies.start(KafkaProxies.CONFIG);
             try (Admin admin = proxies.admin();
                     var producer = proxies.producer(Map.of())) {
-                admin.createTopics(List.of(new NewTopic("sized", 4, (short) 2))).all().get();
+                admin.createTopics(List.of(new NewTopic("sized", 4, (short) 2)))
+                        .all()
+                        .get();
                 await().untilAsserted(() -> assertThat(sizes(admin)).containsExactly(0L, 0L, 0L, 0L));
 
-                producer.send(new ProducerRecord<>("sized", 3, null, Base64.getEncoder().encodeToString(noise))).get();
+                producer.send(new ProducerRecord<>(
+                                "sized", 3, null, Base64.getEncoder().encodeToString(noise)))
+                        .get();
 
                 await().untilAsserted(() -> assertThat(sizes(admin).get(3)).isBetween(75_000L, 110_000L));
-                var replica = new TopicPartitionReplica("sized", 3, producer.partitionsFor("sized").stream()
-                        .filter(partition -> partition.partition() == 3).findAny().orElseThrow().leader().id());
-                assertThat(admin.describeReplicaLogDirs(List.of(replica)).all().get().values())
+                var replica = new TopicPartitionReplica(
+                        "sized",
+                        3,
+                        producer.partitionsFor("sized").stream()
+                                .filter(partition -> partition.partition() == 3)
+                                .findAny()
+                                .orElseThrow()
+                                .leader()
+                                .id());
+                assertThat(admin.describeReplicaLogDirs(List.of(replica))
+                                .all()
+                                .get()
+                                .values())
                         .map(info -> info.getCurrentReplicaLogDir())
                         .containsExactly(MetadataApis.LOG_DIRECTORY);
             }
@@ -45,7 +59,8 @@ final class DescribeLogDirsHandlerTest {
 
     /** Returns the sizes that all brokers report, in the order of the partitions. */
     private static List<Long> sizes(Admin admin) throws Exception {
-        List<Integer> brokers = admin.describeCluster().nodes().get().stream().map(Node::id).toList();
+        List<Integer> brokers =
+                admin.describeCluster().nodes().get().stream().map(Node::id).toList();
         return admin.describeLogDirs(brokers).allDescriptions().get().values().stream()
                 .flatMap(directories -> directories.values().stream())
                 .flatMap(directory -> directory.replicaInfos().entrySet().stream())

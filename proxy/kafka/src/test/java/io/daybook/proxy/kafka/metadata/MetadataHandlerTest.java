@@ -85,18 +85,28 @@ final class MetadataHandlerTest {
     @Test
     @Tag("kafka")
     void appliesTheDefaultPartitionCountAndListsBrokersAsReplicas() throws Exception {
-        ProxyConfig config = ProxyConfig.builder().kafka(new KafkaPortConfig(0, null, true, 4)).build();
+        ProxyConfig config = ProxyConfig.builder()
+                .kafka(new KafkaPortConfig(0, null, true, 4))
+                .build();
         try (KafkaProxies proxies = new KafkaProxies()) {
             proxies.start(config);
             String later = proxies.start(config).kafkaAddress().orElseThrow().toString();
             try (Admin admin = proxies.admin();
                     var producer = proxies.producer(Map.of("bootstrap.servers", later))) {
-                admin.createTopics(List.of(new NewTopic("three", Optional.empty(), Optional.of((short) 3)))).all().get();
+                admin.createTopics(List.of(new NewTopic("three", Optional.empty(), Optional.of((short) 3))))
+                        .all()
+                        .get();
 
-                assertThat(producer.partitionsFor("three")).hasSize(4).allSatisfy(partition ->
-                        assertThat(partition.replicas()).hasSize(2).doesNotHaveDuplicates()
-                                .startsWith(partition.leader()).isEqualTo(partition.inSyncReplicas()));
-                assertThat(producer.partitionsFor("used")).hasSize(4).allMatch(partition -> partition.replicas().length == 1);
+                assertThat(producer.partitionsFor("three"))
+                        .hasSize(4)
+                        .allSatisfy(partition -> assertThat(partition.replicas())
+                                .hasSize(2)
+                                .doesNotHaveDuplicates()
+                                .startsWith(partition.leader())
+                                .isEqualTo(partition.inSyncReplicas()));
+                assertThat(producer.partitionsFor("used"))
+                        .hasSize(4)
+                        .allMatch(partition -> partition.replicas().length == 1);
             }
         }
     }

@@ -106,8 +106,7 @@ class BatchConversionTest {
     void dropsTimesAndRefusesNullHeaderValuesWithoutEventTimes() {
         BatchRules rules = new BatchRules(CONFIG.withEventTimes(false), 1_000, false, false);
 
-        assertThat(convert(batch(CompressionType.NONE, RECORDS[1]), rules)
-                        .records())
+        assertThat(convert(batch(CompressionType.NONE, RECORDS[1]), rules).records())
                 .containsExactly(LogRecord.of(""));
         assertThatThrownBy(() -> convert(batch(CompressionType.NONE, RECORDS), rules))
                 .isInstanceOf(InvalidRecordException.class)
@@ -118,7 +117,8 @@ class BatchConversionTest {
     @EnumSource
     void appliesLimitsOfStreamToBatchAboveMaxMessageBytes(CompressionType type) {
         Random random = new Random(1);
-        SimpleRecord[] large = Stream.generate(() -> noise(random, 30_000)).limit(5).toArray(SimpleRecord[]::new);
+        SimpleRecord[] large =
+                Stream.generate(() -> noise(random, 30_000)).limit(5).toArray(SimpleRecord[]::new);
 
         assertThat(convert(batch(type, Arrays.copyOf(large, 4))).records()).hasSize(4);
         assertThatThrownBy(() -> convert(batch(type, large)))
@@ -146,7 +146,8 @@ class BatchConversionTest {
                 .mapToObj(i -> Integer.toString(i).repeat(random.nextInt(i % 20 == 0 ? 40_000 : 300)))
                 .toList();
         MemoryRecords sent = batch(
-                type, values.stream().map(value -> new SimpleRecord(bytes(value))).toArray(SimpleRecord[]::new));
+                type,
+                values.stream().map(value -> new SimpleRecord(bytes(value))).toArray(SimpleRecord[]::new));
         BatchRules exact = new BatchRules(CONFIG, sent.sizeInBytes(), false, true);
         BatchRules lower = new BatchRules(CONFIG, sent.sizeInBytes() - 1, false, true);
 
@@ -156,8 +157,7 @@ class BatchConversionTest {
         assertThat(records.parts()).hasSizeGreaterThan(3);
         assertThat(BatchConversion.convert(sent, VERSION, exact, false, 1_000))
                 .isEqualTo(new BatchConversion.Measured(records.plainBytes()));
-        assertThatThrownBy(() -> convert(sent, lower))
-                .hasMessageContaining("max.message.bytes");
+        assertThatThrownBy(() -> convert(sent, lower)).hasMessageContaining("max.message.bytes");
     }
 
     @Test
@@ -192,8 +192,8 @@ class BatchConversionTest {
     }
 
     private static ByteBuffer readSnappy(ByteBuffer block, int bytesMax) {
-        try (BatchDecompression source =
-                new BatchDecompression(CompressionType.SNAPPY, block, bytesMax, bytesMax, () -> RULES.batchTooLarge(1))) {
+        try (BatchDecompression source = new BatchDecompression(
+                CompressionType.SNAPPY, block, bytesMax, bytesMax, () -> RULES.batchTooLarge(1))) {
             return source.fill(bytesMax);
         }
     }
@@ -203,10 +203,8 @@ class BatchConversionTest {
         ByteBuffer block = ByteBuffer.wrap(Snappy.compress(bytes("plain")));
         ByteBuffer fourGibibytes = ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, 0x0f, 0});
 
-        assertThat(readSnappy(block, 5))
-                .isEqualTo(ByteBuffer.wrap(bytes("plain")));
-        assertThatThrownBy(() -> readSnappy(fourGibibytes, 1 << 20))
-                .isInstanceOf(StreamException.TooLarge.class);
+        assertThat(readSnappy(block, 5)).isEqualTo(ByteBuffer.wrap(bytes("plain")));
+        assertThatThrownBy(() -> readSnappy(fourGibibytes, 1 << 20)).isInstanceOf(StreamException.TooLarge.class);
     }
 
     @Test
@@ -237,7 +235,8 @@ class BatchConversionTest {
                 MemoryRecords.withTransactionalRecords(Compression.NONE, 7, (short) 0, 0, RECORDS))) {
             assertThatThrownBy(() -> convert(records)).isInstanceOf(InvalidRecordException.class);
         }
-        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, false, 0))
+        assertThatThrownBy(
+                        () -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, false, 0))
                 .isInstanceOf(UnsupportedCompressionTypeException.class);
     }
 

@@ -105,7 +105,8 @@ final class ProduceBackPressureTest {
     void storesARequestAboveARateLimitAndReportsTheThrottleTime(int acks, long stream, long total, long caller)
             throws IOException {
         Limits limits = new Limits(MINUTE, stream, total, caller);
-        try (ProduceClient client = connect(namespace, KafkaProxies.CONFIG.toBuilder().limits(limits))) {
+        try (ProduceClient client =
+                connect(namespace, KafkaProxies.CONFIG.toBuilder().limits(limits))) {
             client.send(request(acks, 3, 50_000, Compression.NONE));
 
             ProduceResponse response = client.receiveResponse();
@@ -118,7 +119,8 @@ final class ProduceBackPressureTest {
     @Tag("kafka")
     void storesTheRecordsOfAThrottledClientThatHasDisconnected() throws IOException {
         Limits limits = new Limits(MINUTE, 1 << 20, 0);
-        try (ProduceClient client = connect(namespace, KafkaProxies.CONFIG.toBuilder().limits(limits))) {
+        try (ProduceClient client =
+                connect(namespace, KafkaProxies.CONFIG.toBuilder().limits(limits))) {
             for (int i = 0; i < 16; i++) {
                 client.send(request(0, 1, 1_000_000, Compression.NONE));
             }
@@ -176,7 +178,8 @@ final class ProduceBackPressureTest {
         MemoryRecords batch = MemoryRecords.withRecords(Compression.lz4().build(), records);
         Callable<Long> produce = () -> {
             try (ProduceClient client = new ProduceClient(proxy)) {
-                return client.call(ProduceClient.request(TOPIC, 0, batch.slice(0, batch.sizeInBytes()))).baseOffset();
+                return client.call(ProduceClient.request(TOPIC, 0, batch.slice(0, batch.sizeInBytes())))
+                        .baseOffset();
             }
         };
         ExecutorService threads = Executors.newCachedThreadPool();

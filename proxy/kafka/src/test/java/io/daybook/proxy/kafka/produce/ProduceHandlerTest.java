@@ -241,8 +241,10 @@ final class ProduceHandlerTest {
     @Tag("kafka")
     void storesBatchThatMustReserveMemoryBeforeItsConversion() throws IOException {
         DAYBOOK.create(topic, EVENT_TIMES.withCodec(Codec.NONE));
-        SimpleRecord[] records = Collections.nCopies(60, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
-        client.send(request(topic, 0, MemoryRecords.withRecords(Compression.zstd().build(), records)));
+        SimpleRecord[] records =
+                Collections.nCopies(60, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
+        client.send(
+                request(topic, 0, MemoryRecords.withRecords(Compression.zstd().build(), records)));
         client.send(plain(0, 1));
 
         assertThat(client.receive().baseOffset()).isZero();
@@ -250,8 +252,10 @@ final class ProduceHandlerTest {
     }
 
     private ProduceRequestData compressedZeros(int count, int bytes) {
-        SimpleRecord[] records = Collections.nCopies(count, new SimpleRecord(new byte[bytes])).toArray(SimpleRecord[]::new);
-        return request(topic, 0, MemoryRecords.withIdempotentRecords(Compression.zstd().build(), 7, (short) 0, 0, records));
+        SimpleRecord[] records =
+                Collections.nCopies(count, new SimpleRecord(new byte[bytes])).toArray(SimpleRecord[]::new);
+        return request(
+                topic, 0, MemoryRecords.withIdempotentRecords(Compression.zstd().build(), 7, (short) 0, 0, records));
     }
 
     @ParameterizedTest
@@ -294,7 +298,9 @@ final class ProduceHandlerTest {
 
     private void createTopic(String config, String value) throws Exception {
         try (var admin = PROXIES.admin()) {
-            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of(config, value)))).all().get();
+            admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of(config, value))))
+                    .all()
+                    .get();
         }
     }
 
@@ -302,9 +308,12 @@ final class ProduceHandlerTest {
     @Tag("kafka")
     void storesBatchUpToLargeMaxMessageBytes() throws Exception {
         createTopic("max.message.bytes", "80000000");
-        SimpleRecord[] records = Collections.nCopies(20, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
+        SimpleRecord[] records =
+                Collections.nCopies(20, new SimpleRecord(new byte[1_000_000])).toArray(SimpleRecord[]::new);
 
-        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, records))).baseOffset()).isZero();
+        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, records)))
+                        .baseOffset())
+                .isZero();
         assertThat(client.call(plain(0, 1)).baseOffset()).isEqualTo(20);
     }
 
@@ -317,20 +326,27 @@ final class ProduceHandlerTest {
                 request(topic, 0, MemoryRecords.withRecords(Compression.NONE, keyed, new SimpleRecord(new byte[1]))));
 
         assertFails(refused, Errors.INVALID_RECORD);
-        assertThat(refused.recordErrors()).extracting(error -> error.batchIndex()).containsExactly(1);
-        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, keyed))).baseOffset()).isZero();
+        assertThat(refused.recordErrors())
+                .extracting(error -> error.batchIndex())
+                .containsExactly(1);
+        assertThat(client.call(request(topic, 0, MemoryRecords.withRecords(Compression.NONE, keyed)))
+                        .baseOffset())
+                .isZero();
     }
 
     @Test
     void dropsTimestampsAfterChangeToLogAppendTime() throws Exception {
         DAYBOOK.create(topic, EVENT_TIMES);
         try (var admin = PROXIES.admin()) {
-            var change = new AlterConfigOp(new ConfigEntry("message.timestamp.type", "LogAppendTime"), AlterConfigOp.OpType.SET);
-            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change))).all().get();
+            var change = new AlterConfigOp(
+                    new ConfigEntry("message.timestamp.type", "LogAppendTime"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(change)))
+                    .all()
+                    .get();
         }
 
-        PartitionProduceResponse response = client.call(
-                request(topic, 0, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, "0".getBytes(UTF_8)))));
+        PartitionProduceResponse response = client.call(request(
+                topic, 0, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(5, "0".getBytes(UTF_8)))));
 
         ReadRecord stored = assertStored(DAYBOOK, 1).get(0);
         assertThat(response.logAppendTimeMs()).isEqualTo(stored.timestamp());

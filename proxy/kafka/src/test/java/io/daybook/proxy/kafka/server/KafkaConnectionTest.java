@@ -85,7 +85,8 @@ final class KafkaConnectionTest {
                         ints(ProduceSplitter.REQUEST_BYTES_MAX + 1),
                         "oversized",
                         "the limit is 104857600; lower the client's max.request.size"),
-                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1, 0x30001, 0, 0), "oversized", "only Produce requests"),
+                arguments(
+                        ints(ServiceLimits.REQUEST_BYTES_MAX + 1, 0x30001, 0, 0), "oversized", "only Produce requests"),
                 arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1, 1, 0, 0), "unsupported", "Produce version 1"),
                 arguments(frame(3, 1, ints(Integer.MAX_VALUE)), "malformed", "Metadata version 1"),
                 arguments(frame(3, 1, ints(1, 0x7fff0000)), "malformed", "Metadata version 1"),

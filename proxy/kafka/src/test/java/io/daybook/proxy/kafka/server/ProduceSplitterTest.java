@@ -184,7 +184,12 @@ final class ProduceSplitterTest {
         Call first = port.calls.get(0);
         ProduceResponse refusal =
                 first.request().message(ProduceRequest.class).getErrorResponse(0, Errors.INVALID_RECORD.exception());
-        refusal.data().responses().iterator().next().partitionResponses().get(0)
+        refusal.data()
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0)
                 .setRecordErrors(Collections.nCopies(1_000, new BatchIndexAndErrorMessage()));
         first.response().complete(refusal);
         port.runTasks();
@@ -196,7 +201,9 @@ final class ProduceSplitterTest {
     @CsvSource({"68, true", "0, false"})
     void letsOnlyRequestsWithRealBatchesAddToAnOverdraft(int batchBytes, boolean served) {
         byte[] request = request(
-                9, 1, IntStream.range(0, 500).mapToObj(i -> topic(i, batchBytes)).toArray(TopicProduceData[]::new));
+                9,
+                1,
+                IntStream.range(0, 500).mapToObj(i -> topic(i, batchBytes)).toArray(TopicProduceData[]::new));
         send(channel, Arrays.copyOf(request, request.length - 1));
         try (Reservation others = port.requests.newReservation()) {
             others.resize(2 * BUDGET_BYTES);

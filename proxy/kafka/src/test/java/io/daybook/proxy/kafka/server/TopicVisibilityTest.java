@@ -57,12 +57,17 @@ final class TopicVisibilityTest {
 
             assertThat(alice.listTopics().names().get()).containsExactly("visible");
             assertThat(alice.alterPartitionReassignments(Map.of(
-                            new TopicPartition("hidden", 0), Optional.of(new NewPartitionReassignment(List.of(1, 2))))).all())
+                                    new TopicPartition("hidden", 0),
+                                    Optional.of(new NewPartitionReassignment(List.of(1, 2)))))
+                            .all())
                     .failsWithin(Duration.ofMinutes(1))
                     .withThrowableThat()
                     .withCauseInstanceOf(TopicAuthorizationException.class);
             int broker = alice.describeCluster().controller().get().id();
-            assertThat(alice.describeLogDirs(List.of(broker)).allDescriptions().get().values())
+            assertThat(alice.describeLogDirs(List.of(broker))
+                            .allDescriptions()
+                            .get()
+                            .values())
                     .flatMap(directories -> directories.values())
                     .flatMap(each -> each.replicaInfos().keySet())
                     .containsExactly(new TopicPartition("visible", 0));
