@@ -103,8 +103,9 @@ final class TopicRead extends TopicCommand.Base {
 
     @Override
     int run(Namespace namespace) {
-        List<Partition> partitions =
-                open(namespace).stream().filter(this::reachesStart).toList();
+        List<Partition> all = open(namespace);
+        checkStartExists(all);
+        List<Partition> partitions = all.stream().filter(this::reachesStart).toList();
         // Readers that --count leaves unused are closed with the namespace.
         Deque<CompletableFuture<StreamReader>> readers = new ArrayDeque<>();
         for (int done = 0; done < partitions.size() && printed < count; done++) {
@@ -150,7 +151,21 @@ final class TopicRead extends TopicCommand.Base {
         return opened;
     }
 
-    /** Partitions differ in length, so a start offset beyond the tail is an error only with {@code --partition}. */
+    private void checkStartExists(List<Partition> partitions) {
+        long tail = partitions.stream().mapToLong(Partition::tail).max().orElse(Long.MAX_VALUE);
+        if (only == null
+                && exitCode() == 0
+                && from != null
+                && from.start().kind() == StartPosition.Kind.OFFSET
+                && from.start().value() > tail) {
+            throw new CommandFailure(
+                    ExitCode.NOT_FOUND,
+                    "no partition of topic '%s' has reached offset %d; use --from %d or less"
+                            .formatted(name, from.start().value(), tail));
+        }
+    }
+
+    /** Partitions differ in length, so those that end before a start offset are left out. */
     private boolean reachesStart(Partition partition) {
         StartPosition start = start(partition);
         return only != null || start.kind() != StartPosition.Kind.OFFSET || start.value() < partition.tail();

@@ -120,6 +120,7 @@ class TopicCommandTest {
         run("topic describe missing").assertFailed(ExitCode.NOT_FOUND, "no topic 'missing'");
         run("topic read orders/2").assertFailed(ExitCode.REFUSED, "not a topic name");
         run("topic read orders --partition 12").assertFailed(ExitCode.NOT_FOUND, "choose 0 to 11");
+        run("topic read orders --from 4").assertFailed(ExitCode.NOT_FOUND, "--from 3 or less");
         run("topic read orders --last 1 --from 0").assertFailed(ExitCode.USAGE, "keep one");
         run("topic read orders --format raw -o json").assertFailed(ExitCode.USAGE, "keep one");
         run("topic read orders --count -1").assertFailed(ExitCode.USAGE, "0 or more");
