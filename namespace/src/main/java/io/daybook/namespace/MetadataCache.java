@@ -69,6 +69,12 @@ public interface MetadataCache {
      */
     CompletableFuture<Void> markActive(List<String> names);
 
+    /** Implemented by the stream handles of this cache. */
+    interface Prefetching {
+        /** Starts to read the metadata that a follower at {@code offset} needs to catch up without the metadata store. */
+        void prefetchMetadata(long offset);
+    }
+
     /**
      * What the metrics and the console show of a stream.
      *

@@ -9,6 +9,7 @@ import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
@@ -81,7 +82,7 @@ record NamedStream(
         StreamId id,
         OptionalLong nameVersion,
         @Nullable StreamCache cache)
-        implements LogStream {
+        implements LogStream, MetadataCache.Prefetching {
     private static final Duration RESUME_BACKOFF = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
@@ -154,6 +155,13 @@ record NamedStream(
         Objects.requireNonNull(start, "start must not be null; use a position such as StartPosition.head()");
         Objects.requireNonNull(options, "options must not be null; use ReaderOptions.DEFAULT");
         return lifecycle.callOn(streamLoop(), result -> newReader(start, options), StreamReader::close);
+    }
+
+    @Override
+    public void prefetchMetadata(long offset) {
+        if (cache != null) {
+            cache.prefetch(id, offset);
+        }
     }
 
     @Override
@@ -382,7 +390,7 @@ record NamedStream(
     private Promise<StreamReader> openResolved(StartPosition start, ReaderOptions options) {
         if (cache != null) {
             // A proxy checks the name once per request, and then reopens its readers at their offsets.
-            return cache.snapshot(id).thenCompose(snapshot -> snapshot.openReader(start, options));
+            return cache.openReader(id, start, options);
         }
         return ContestedName.needsConfirmation(start) && !SystemStreams.isSystemName(name)
                 ? components.readers().openConfirmed(id, start, options)

@@ -12,6 +12,7 @@ import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.FollowQuery;
+import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.StreamRef;
@@ -46,6 +47,7 @@ class StreamsInUseTest {
     private static final Caller CALLER = Caller.unrestricted("test");
     private static final StreamRef NAME = StreamRef.named("s");
     private static final Duration STALL = Duration.ofSeconds(3);
+    private static final int BACKLOG_SEGMENTS = 24;
 
     private final SimWorld world = new SimWorld(1);
     private final SimCluster cluster = new SimCluster(world, 2, true);
@@ -81,6 +83,54 @@ class StreamsInUseTest {
                 assertThat(texts(read(proxy, stream, StartPosition.head()))).startsWith("first");
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowFollowerCatchesUpWithoutTheMetadataStore(boolean hasOpenSegment) {
+        LiveReader follower = followBacklog(hasOpenSegment);
+        world.metadata().outage(true);
+
+        for (int i = 1; i < BACKLOG_SEGMENTS; i++) {
+            assertThat(texts(world.await(follower.next()))).containsExactly("r" + i);
+            world.runFor(STALL);
+        }
+    }
+
+    @Test
+    void aFollowerReportsNoLossForSegmentsThatWereDeletedUnnoticed() {
+        LiveReader follower = followBacklog(false);
+        world.network().cutBoth(cluster.proxies().get(0).address(), SimWorld.METADATA);
+        world.await(operator.truncate("t", StartPosition.tail()));
+        world.runFor(Duration.ofMinutes(1));
+        CompletableFuture<Page> during = follower.next();
+        world.runFor(STALL);
+        world.network().healAll();
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThatThrownBy(() -> world.await(during.thenCompose(page -> follower.next())))
+                .isInstanceOf(StreamException.OffsetTruncated.class);
+    }
+
+    /** Returns a follower of the stream "t" that has read the first segment, and has paused until its reader closed. */
+    private LiveReader followBacklog(boolean hasOpenSegment) {
+        world.await(operator.create("t"));
+        for (int i = 0; i < BACKLOG_SEGMENTS; i++) {
+            StreamWriter writer = world.await(operator.openWriter("t", WriterOptions.DEFAULT));
+            world.await(writer.append(LogRecord.of("r" + i)));
+            world.await(writer.close());
+        }
+        ClusterProxy proxy = cluster.proxies().get(0);
+        StreamRef stream = StreamRef.named("t");
+        if (hasOpenSegment) {
+            append(proxy, stream, "last");
+        }
+        StreamService service = Objects.requireNonNull(proxy.service());
+        LiveReader follower = world.await(
+                service.reads().follow(CALLER, stream, FollowQuery.of(StartPosition.head(), 1), memory(service)));
+        assertThat(texts(world.await(follower.next()))).containsExactly("r0");
+        world.runFor(STALL);
+        return follower;
     }
 
     @Test

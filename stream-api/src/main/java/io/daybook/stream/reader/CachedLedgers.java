@@ -1,5 +1,7 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerClient;
@@ -33,6 +35,7 @@ final class CachedLedgers implements LedgerOpener {
     private final OpenOptions options;
     private final Supplier<@Nullable OwnedMetadata> owned;
     private final Loop loop;
+    private final BacklogMetadata backlog;
 
     // The least recently used ledger comes first.
     private final Map<LedgerId, Promise<LedgerReader>> readers = new LinkedHashMap<>(4, 0.75f, true);
@@ -44,6 +47,20 @@ final class CachedLedgers implements LedgerOpener {
         this.options = OpenOptions.DEFAULT.withLoop(loop);
         this.owned = owned;
         this.loop = loop;
+        this.backlog = new BacklogMetadata(this::readMetadata, loop);
+    }
+
+    BacklogMetadata backlog() {
+        return backlog;
+    }
+
+    private Promise<LedgerMetadata> readMetadata(LedgerId ledger) {
+        Promise<LedgerReader> kept = readers.get(ledger);
+        if (kept == null || kept.isCompletedExceptionally()) {
+            return loop.adopt(ledgers.metadata(ledger));
+        }
+        return kept.thenCompose(reader ->
+                reader.closed() ? CompletableFuture.completedFuture(reader.metadata()) : ledgers.metadata(ledger));
     }
 
     /** Forgets the ledgers that are no longer listed, and opens those that are needed during an outage of the metadata store. */
@@ -67,7 +84,7 @@ final class CachedLedgers implements LedgerOpener {
         if (reader == null || reader.isCompletedExceptionally()) {
             LedgerMetadata known = writersMetadata(ledger);
             reader = loop.adopt(
-                    known == null ? ledgers.open(ledger, options) : ledgers.openKnown(ledger, known, options));
+                    known == null ? openOrUsePrefetched(ledger) : ledgers.openKnown(ledger, known, options));
             readers.put(ledger, reader);
             if (readers.size() > ENDED_MAX + unended.size()) {
                 readers.keySet().stream()
@@ -77,6 +94,23 @@ final class CachedLedgers implements LedgerOpener {
             }
         }
         return reader;
+    }
+
+    /** Prefers the store, because prefetched metadata misses repairs and deletions. */
+    private CompletableFuture<LedgerReader> openOrUsePrefetched(LedgerId ledger) {
+        CompletableFuture<LedgerReader> fresh = ledgers.open(ledger, options);
+        if (backlog.get(ledger) == null) {
+            return fresh;
+        }
+        return Async.withTimeout(loop, CachedStream.SECOND_WAY_DELAY, "opening a ledger", fresh)
+                .exceptionallyCompose(failure -> {
+                    LedgerMetadata prefetched = backlog.get(ledger);
+                    if (prefetched == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {
+                        return fresh;
+                    }
+                    loop.<LedgerReader>adopt(fresh).onComplete(LedgerReader::close, notOpened -> {});
+                    return ledgers.openKnown(ledger, prefetched, options);
+                });
     }
 
     /** Returns whether this process writes the ledger, to the ensemble that {@code reader} knows. */
@@ -127,6 +161,7 @@ final class CachedLedgers implements LedgerOpener {
 
     /** Forgets all ledgers, because restored metadata can give their ids and versions another meaning. */
     void clear() {
+        backlog.clear();
         List.copyOf(readers.keySet()).forEach(this::forget);
     }
 

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class CachedStream {
     private static final Logger LOG = LoggerFactory.getLogger(CachedStream.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration SECOND_WAY_DELAY = Duration.ofMillis(200);
+    static final Duration SECOND_WAY_DELAY = Duration.ofMillis(200);
 
     private final StreamId id;
     private final StreamMetadataStore store;
@@ -74,7 +74,7 @@ final class CachedStream {
 
     /**
      * @param leaseValid tests whether the store was in contact recently, given the time of the last read
-     * @param onUpdate called after the metadata has changed
+     * @param onUpdate called after the metadata has changed, or more has been prefetched
      */
     CachedStream(
             StreamId id,
@@ -132,6 +132,45 @@ final class CachedStream {
     Promise<Tail> tail() {
         usedNanos = loop.clock().nanos();
         return tails.next();
+    }
+
+    /**
+     * Returns the state from which to open a reader at {@code offset}. Followers close their readers when they pause. If
+     * the query is slow, they continue in an ended segment with the last known metadata, as an open reader would.
+     */
+    Promise<Tail> tailForReaderAt(long offset) {
+        Promise<Tail> confirmed = tail();
+        if (prefetchedLedgers() == 0 || listeners.isEmpty()) {
+            return confirmed;
+        }
+        return Async.withTimeout(loop, SECOND_WAY_DELAY, "querying the tail", confirmed)
+                .exceptionallyCompose(failure -> {
+                    Throwable cause = Futures.cause(failure);
+                    StreamMetadata known = metadata;
+                    return (cause instanceof TimeoutException || cause instanceof StreamException.Unavailable)
+                                    && known != null
+                                    && known.head() <= offset
+                                    && offset < known.endOfEnded()
+                            ? loop.completed(Tail.of(known, known.endOfEnded(), known.tail().txid(), Map.of()))
+                            : confirmed;
+                });
+    }
+
+    /** Extends the {@link BacklogMetadata} for a follower at {@code offset}. The next call retries after a failure. */
+    void prefetch(long offset) {
+        StreamMetadata known = metadata;
+        if (known != null && offset < known.endOfEnded()) {
+            Futures.whenDone(ledgers.backlog().prefetch(known.segments(), offset), loop, (done, failure) -> {
+                if (failure != null) {
+                    LOG.debug("stream={} cannot prefetch ledger metadata: {}", id, failure.getMessage());
+                }
+                onUpdate.accept(this);
+            });
+        }
+    }
+
+    int prefetchedLedgers() {
+        return ledgers.backlog().size();
     }
 
     private void onChanged() {

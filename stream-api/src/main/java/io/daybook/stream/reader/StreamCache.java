@@ -44,6 +44,7 @@ public final class StreamCache implements AutoCloseable {
     private static final long STREAM_BYTES = 8 << 10;
 
     private static final long SEGMENT_BYTES = 400;
+    private static final long PREFETCHED_LEDGER_BYTES = 1 << 10;
 
     private final StreamReaders readers;
     private final StreamMetadataStore store;
@@ -108,6 +109,26 @@ public final class StreamCache implements AutoCloseable {
     public Promise<Snapshot> snapshot(StreamId id) {
         return Async.on(loops.of(id.value()), () -> shard(id).get(id).tail())
                 .thenApply(tail -> new Snapshot(readers.withOwnAppends(tail)));
+    }
+
+    /** Opens a reader from a new snapshot, or during an outage from the last known metadata of a followed backlog. */
+    public Promise<StreamReader> openReader(StreamId id, StartPosition start, ReaderOptions options) {
+        Promise<Snapshot> state = start.kind() == StartPosition.Kind.OFFSET
+                ? Async.on(loops.of(id.value()), () -> shard(id).get(id).tailForReaderAt(start.value()))
+                        .thenApply(tail -> new Snapshot(readers.withOwnAppends(tail)))
+                : snapshot(id);
+        return state.thenCompose(snapshot -> snapshot.openReader(start, options));
+    }
+
+    /** Reads the ledger metadata of a cached stream's closed segments from {@code offset} on, in the background. */
+    public void prefetch(StreamId id, long offset) {
+        Shard shard = shard(id);
+        shard.loop.run(() -> {
+            Entry entry = shard.entries.get(id);
+            if (entry != null) {
+                entry.stream.prefetch(offset);
+            }
+        });
     }
 
     /** Finds the names of the streams that are being read, and have an open segment of one of {@code owners}. */
@@ -226,6 +247,7 @@ public final class StreamCache implements AutoCloseable {
             resize(
                     entry,
                     STREAM_BYTES
+                            + PREFETCHED_LEDGER_BYTES * stream.prefetchedLedgers()
                             + (metadata == null
                                     ? 0
                                     : SEGMENT_BYTES * metadata.segments().size()));

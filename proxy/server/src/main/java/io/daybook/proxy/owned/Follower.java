@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
@@ -317,6 +318,9 @@ final class Follower implements StreamReader {
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
         sharers = 0;
+        if (stream instanceof MetadataCache.Prefetching cached) {
+            cached.prefetchMetadata(offset);
+        }
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
         Promise<Records> next = loop.adopt(reader.next(read.maxRecords(), read.maxBytes(), wait));
         Futures.whenDone(next, loop, (records, failure) -> {

@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
@@ -608,6 +609,54 @@ class ReadApisTest {
                 relay.disconnect();
             }
             Awaiting.value("the new record arrives", () -> offsets(consumer.fetch(topic, 2)), List.of(2L)::equals);
+        }
+    }
+
+    @Test
+    @Tag("kafka")
+    void catchesUpThroughClosedSegmentsWithoutZooKeeper() throws IOException {
+        int segments = 40;
+        MetadataUri uri = SharedCluster.uri();
+        try (SilentRelay relay = SilentRelay.to(uri.servers().get(0));
+                KafkaProxies proxies = new KafkaProxies();
+                WireClient consumer = new WireClient(proxies.start(
+                        KafkaProxies.CONFIG, new MetadataUri(List.of(relay.address()), uri.tree(), uri.root())));
+                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+            namespace.create(topic).join();
+            byte[] value = new byte[700_000];
+            new Random(1).nextBytes(value);
+            for (int i = 0; i < segments; i++) {
+                StreamWriter writer = namespace.openWriter(topic).join();
+                writer.append(LogRecord.of(value)).join();
+                writer.close().join();
+            }
+            List<Long> read = new ArrayList<>();
+            fetchUntil(consumer, read, 1);
+            // Each lookup takes the proxy at least as many round trips as prefetching one segment.
+            for (int i = 0; i < 2 * segments; i++) {
+                String later = KafkaProxies.uniqueName();
+                namespace.create(later).join();
+                eventually(() -> assertThat(error(consumer.fetch(later, 0))).isEqualTo(Errors.NONE));
+            }
+            fetchUntil(consumer, read, read.size() + 1);
+
+            relay.dropResponses(true);
+            try {
+                fetchUntil(consumer, read, segments);
+            } finally {
+                relay.dropResponses(false);
+                relay.disconnect();
+            }
+            assertThat(read).isEqualTo(LongStream.range(0, segments).boxed().toList());
+        }
+    }
+
+    private void fetchUntil(WireClient consumer, List<Long> read, int count) {
+        while (read.size() < count) {
+            read.addAll(Awaiting.value(
+                    "offset " + read.size() + " arrives",
+                    () -> offsets(consumer.fetch(topic, read.size())),
+                    fetched -> !fetched.isEmpty()));
         }
     }
 
