@@ -30,6 +30,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
@@ -93,6 +94,30 @@ class StreamsInUseTest {
 
         for (int i = 1; i < BACKLOG_SEGMENTS; i++) {
             assertThat(texts(world.await(follower.next()))).containsExactly("r" + i);
+            world.runFor(STALL);
+        }
+    }
+
+    @Test
+    void aDirectReaderCatchesUpWithoutTheMetadataStore() {
+        // The backlog must have more batches than the read-ahead holds.
+        int segmentRecords = 220;
+        world.await(operator.create("t"));
+        StreamWriter writer = world.await(operator.openWriter("t", WriterOptions.DEFAULT));
+        for (int i = 0; i < BACKLOG_SEGMENTS; i++) {
+            world.await(writer.roll());
+            for (int record = 0; record < segmentRecords; record++) {
+                world.await(writer.append(LogRecord.of("r")));
+            }
+        }
+        StreamReader reader = world.await(operator.openReader("t", StartPosition.head()));
+
+        for (int i = 0; i < BACKLOG_SEGMENTS; i++) {
+            world.metadata().outage(i > 1);
+            for (int record = 0; record < segmentRecords; record++) {
+                world.await(reader.next(1, 1, STALL));
+            }
+            assertThat(reader.offset()).isEqualTo((i + 1L) * segmentRecords);
             world.runFor(STALL);
         }
     }

@@ -1,17 +1,22 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.LedgerReader;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.metadata.SegmentInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -45,10 +50,37 @@ final class BacklogMetadata {
         this.loop = loop;
     }
 
-    @Nullable
-    LedgerMetadata get(LedgerId ledger) {
+    /** Opens a ledger. Prefers the store, because prefetched metadata misses repairs and deletions. */
+    CompletableFuture<LedgerReader> open(LedgerId ledger, LedgerClient ledgers, OpenOptions options) {
+        CompletableFuture<LedgerReader> fresh = ledgers.open(ledger, options);
+        if (get(ledger) == null) {
+            return fresh;
+        }
+        return Async.withTimeout(loop, CachedStream.SECOND_WAY_DELAY, "opening a ledger", fresh)
+                .exceptionallyCompose(failure -> {
+                    LedgerMetadata prefetched = get(ledger);
+                    if (prefetched == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {
+                        return fresh;
+                    }
+                    loop.<LedgerReader>adopt(fresh).onComplete(LedgerReader::close, notOpened -> {});
+                    return ledgers.openKnown(ledger, prefetched, options);
+                });
+    }
+
+    private @Nullable LedgerMetadata get(LedgerId ledger) {
         Entry entry = entries.get(ledger);
         return entry == null ? null : entry.metadata();
+    }
+
+    boolean isLoading() {
+        return loading;
+    }
+
+    /** Forgets the ledgers behind the only reader. */
+    void trimToOneReader() {
+        while (entries.size() > SEGMENTS_AHEAD) {
+            entries.remove(entries.keySet().iterator().next());
+        }
     }
 
     int size() {

@@ -1,7 +1,5 @@
 package io.daybook.stream.reader;
 
-import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerClient;
@@ -84,7 +82,7 @@ final class CachedLedgers implements LedgerOpener {
         if (reader == null || reader.isCompletedExceptionally()) {
             LedgerMetadata known = writersMetadata(ledger);
             reader = loop.adopt(
-                    known == null ? openOrUsePrefetched(ledger) : ledgers.openKnown(ledger, known, options));
+                    known == null ? backlog.open(ledger, ledgers, options) : ledgers.openKnown(ledger, known, options));
             readers.put(ledger, reader);
             if (readers.size() > ENDED_MAX + unended.size()) {
                 readers.keySet().stream()
@@ -94,23 +92,6 @@ final class CachedLedgers implements LedgerOpener {
             }
         }
         return reader;
-    }
-
-    /** Prefers the store, because prefetched metadata misses repairs and deletions. */
-    private CompletableFuture<LedgerReader> openOrUsePrefetched(LedgerId ledger) {
-        CompletableFuture<LedgerReader> fresh = ledgers.open(ledger, options);
-        if (backlog.get(ledger) == null) {
-            return fresh;
-        }
-        return Async.withTimeout(loop, CachedStream.SECOND_WAY_DELAY, "opening a ledger", fresh)
-                .exceptionallyCompose(failure -> {
-                    LedgerMetadata prefetched = backlog.get(ledger);
-                    if (prefetched == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {
-                        return fresh;
-                    }
-                    loop.<LedgerReader>adopt(fresh).onComplete(LedgerReader::close, notOpened -> {});
-                    return ledgers.openKnown(ledger, prefetched, options);
-                });
     }
 
     /** Returns whether this process writes the ledger, to the ensemble that {@code reader} knows. */

@@ -151,7 +151,8 @@ final class CachedStream {
                                     && known != null
                                     && known.head() <= offset
                                     && offset < known.endOfEnded()
-                            ? loop.completed(Tail.of(known, known.endOfEnded(), known.tail().txid(), Map.of()))
+                            ? loop.completed(Tail.of(
+                                    known, known.endOfEnded(), known.tail().txid(), Map.of()))
                             : confirmed;
                 });
     }

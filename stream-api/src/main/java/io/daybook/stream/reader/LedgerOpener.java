@@ -1,10 +1,8 @@
 package io.daybook.stream.reader;
 
-import io.daybook.base.exec.Loop;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.metadata.StreamMetadata;
 import java.util.concurrent.CompletableFuture;
 
 /** Opens the ledgers of a stream for reading, on the stream's loop. */
@@ -12,9 +10,9 @@ interface LedgerOpener {
     /** The caller must close the reader. */
     CompletableFuture<LedgerReader> open(LedgerId ledger);
 
-    /** Returns the opener that reads the metadata of each ledger. */
-    static LedgerOpener of(LedgerClient ledgers, Loop loop) {
-        OpenOptions options = OpenOptions.DEFAULT.withLoop(loop);
-        return ledger -> ledgers.open(ledger, options);
-    }
+    /** Reports that a reader keeps reading the closed segment that starts at {@code segmentStart}. */
+    default void onCatchingUp(StreamMetadata metadata, long segmentStart) {}
+
+    /** Reports that a reader needs no more ledgers. */
+    default void onReaderClosed() {}
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the ledger of the next segment as soon as the stream's metadata lists it. A reader at the tail can then
- * continue in that segment during a ZooKeeper outage.
+ * continue in that segment during a ZooKeeper outage. For a reader that is catching up, it opens the ledger of the open segment.
  *
  * <p>Thread safety: confined to the reader's loop.
  */
@@ -31,10 +31,10 @@ final class LedgerPrefetcher {
         }
     }
 
-    /** Starts opening the ledger of the NEXT segment, if {@code metadata} has one. */
-    void prefetch(StreamMetadata metadata) {
+    /** Starts opening the ledger of the OPEN or NEXT segment, if {@code metadata} has one. */
+    void prefetch(StreamMetadata metadata, SegmentInfo.State state) {
         for (SegmentInfo segment : metadata.unended()) {
-            if (segment.state() == SegmentInfo.State.NEXT && ledger == null) {
+            if (segment.state() == state && ledger == null) {
                 ledger = segment.ledger();
                 opened = ledgers.open(segment.ledger());
             }

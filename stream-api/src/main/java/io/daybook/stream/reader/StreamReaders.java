@@ -201,7 +201,7 @@ public final class StreamReaders {
         return new Source(
                 stream,
                 handle,
-                LedgerOpener.of(ledgers, loop),
+                new DirectLedgers(ledgers, handle::sessionId, loop),
                 () -> handle.read(Deadline.after(loop.clock(), TIMEOUT)),
                 () -> queryTail(stream, handle, loop, false),
                 metadata -> false);

@@ -54,6 +54,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private final SegmentLocator locator = new SegmentLocator();
     private final ReadHistory history;
     private final DeletedLedgers deletedLedgers;
+    private final LedgerOpener ledgers;
+    private final long startOffset;
     private final ReadAhead readAhead;
     private final MetadataFollower follower;
     private final ReaderMetrics metrics;
@@ -105,6 +107,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.hint = hint;
         this.config = config;
         this.options = options;
+        this.ledgers = ledgers;
+        this.startOffset = offset;
         this.prefetcher = new LedgerPrefetcher(ledgers);
         this.loop = loop;
         this.metrics = metrics;
@@ -211,6 +215,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
         pendingRead = request;
         readAhead.onRead();
+        prepareForOutage();
         deliver();
         (pendingRead == request ? metrics.awaited : metrics.ready).increment();
         if (pendingRead == request) {
@@ -221,6 +226,15 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                     request.complete(Records.NONE);
                 }
             }));
+        }
+    }
+
+    /** Prefetches the metadata of the backlog. A reader that is used for only one read does not pay for that. */
+    private void prepareForOutage() {
+        SegmentInfo segment = currentSegment;
+        if (segment != null && segment.ended() && readAhead.offset() > startOffset) {
+            ledgers.onCatchingUp(follower.metadata(), segment.startOffset());
+            prefetcher.prefetch(follower.metadata(), SegmentInfo.State.OPEN);
         }
     }
 
@@ -300,6 +314,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         readAhead.close();
         prefetcher.close();
         follower.close();
+        ledgers.onReaderClosed();
         if (stallTimer != null) {
             stallTimer.cancel();
         }
@@ -341,7 +356,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                 cursor.update(segment);
             }
             if (segment.state() == SegmentInfo.State.OPEN) {
-                prefetcher.prefetch(metadata);
+                prefetcher.prefetch(metadata, SegmentInfo.State.NEXT);
             }
             return;
         }

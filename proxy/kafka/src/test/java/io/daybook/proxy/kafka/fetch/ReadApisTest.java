@@ -621,7 +621,8 @@ class ReadApisTest {
                 KafkaProxies proxies = new KafkaProxies();
                 WireClient consumer = new WireClient(proxies.start(
                         KafkaProxies.CONFIG, new MetadataUri(List.of(relay.address()), uri.tree(), uri.root())));
-                Namespace namespace = Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
+                Namespace namespace =
+                        Namespaces.connect(uri.toString(), proxies.namespace()).join()) {
             namespace.create(topic).join();
             byte[] value = new byte[700_000];
             new Random(1).nextBytes(value);
