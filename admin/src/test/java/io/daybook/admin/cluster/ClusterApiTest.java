@@ -36,7 +36,7 @@ final class ClusterApiTest {
         }
 
         // BookieAdmin and the proxy's ConsoleApi serve these paths, not the cluster API.
-        List<String> others = List.of("bookie", "streams", "streams/{id}", "consumers", "history");
+        List<String> others = List.of("bookie", "streams", "streams/{id}", "topics/{name}", "consumers", "history");
         assertThat(((Map<?, ?>) description.get("paths")).keySet())
                 .map(Object::toString)
                 .containsExactlyInAnyOrderElementsOf(Stream.concat(api.paths().stream(), others.stream())
