@@ -79,17 +79,11 @@ public final class CallSequence {
                 var daybook = new ComparedBroker(daybookAddress)) {
             Draws draws = new Draws(seed);
             BrokerPair pair = new BrokerPair(kafka, daybook, draws);
-            Action restart = () -> {
-                boolean kill = seed % 2 != 0;
-                pair.note("restart Daybook after " + (kill ? "SIGKILL" : "SIGTERM"));
-                restarter.restart(kill);
-                daybook.reconnect();
-            };
-            pair.verify("seed " + seed, () -> new CallSequence(pair, draws).run(restart));
+            pair.verify("seed " + seed, () -> new CallSequence(pair, draws).run(restarter, seed % 2 != 0));
         }
     }
 
-    private void run(Action restart) throws Exception {
+    private void run(Restarter restarter, boolean kill) throws Exception {
         topics.createFirst();
         configs.create();
         int restartStep = draws.between(STEPS / 3, STEPS - 10);
@@ -98,10 +92,7 @@ public final class CallSequence {
                 groups.asMember(() -> {
                     groups.deleteUnused();
                     produce.produce();
-                    restart.run();
-                    draws.of(List.<Action>of(fetch::fetchEverything, groups::list, produce::produce))
-                            .run();
-                    fetch.fetchEverything();
+                    pair.restart(restarter, kill, this::recover);
                 });
             }
             draws.of(weighted).run();
@@ -110,6 +101,14 @@ public final class CallSequence {
         configs.describe();
         topics.deleteAll();
         topics.delete(configs.topic());
+    }
+
+    /** Starts with a random call, and ends when all partitions and groups have been served. */
+    private void recover() throws Exception {
+        draws.of(List.<Action>of(fetch::fetchEverything, groups::list, produce::produce))
+                .run();
+        fetch.fetchEverything();
+        groups.list();
     }
 
     /** Leaves a consumer idle while records arrive. */

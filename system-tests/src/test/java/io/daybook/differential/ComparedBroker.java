@@ -5,13 +5,11 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -27,7 +25,7 @@ import org.apache.kafka.common.requests.RequestUtils;
 /** A connection to one of the two brokers, with the ids that this broker has issued. For one thread at a time. */
 final class ComparedBroker implements AutoCloseable {
     /** The errors after which every client sends its request again, because nothing was applied. */
-    static final Set<Errors> TRANSIENT = Set.of(
+    private static final Set<Errors> TRANSIENT = Set.of(
             Errors.NOT_LEADER_OR_FOLLOWER,
             Errors.LEADER_NOT_AVAILABLE,
             Errors.OFFSET_NOT_AVAILABLE,
@@ -38,13 +36,16 @@ final class ComparedBroker implements AutoCloseable {
             Errors.COORDINATOR_LOAD_IN_PROGRESS);
 
     private static final long SLOW_READ_NANOS = 100_000_000;
-    private static final int RECENT_FETCHES = 3;
+    private static final long SLOW_STORAGE_NANOS = 2_000_000_000;
     private static final Uuid UNKNOWN_TOPIC = new Uuid(7, 7);
 
     private final String address;
     private final Map<String, Uuid> topicIds = new HashMap<>();
+    private final Set<String> retries = new TreeSet<>();
+    // The position of each partition that a slow fetch has included since the last seek.
+    private final Map<PartitionModel, Integer> slowPositions = new HashMap<>();
     private Socket socket;
-    private int fastFetches = RECENT_FETCHES;
+    private long longestCallNanos;
     private int correlationId;
     private long producerId = -1;
 
@@ -108,29 +109,60 @@ final class ComparedBroker implements AutoCloseable {
         AbstractResponse response = Awaiting.value(
                 "a final response from " + address,
                 () -> callOnce(request, version),
-                attempt -> Collections.disjoint(attempt.errorCounts().keySet(), TRANSIENT));
+                attempt -> !needsRetry(attempt));
         return responseType.cast(response.data());
     }
 
-    FetchResponseData fetch(FetchRequestData request, int version) {
-        long start = System.nanoTime();
-        FetchResponseData response = call(request, version, FetchResponseData.class);
-        fastFetches = System.nanoTime() - start < SLOW_READ_NANOS ? fastFetches + 1 : 0;
-        return response;
+    /** Returns whether a response has a transient error, and records that error for {@link #retries}. */
+    boolean needsRetry(AbstractResponse response) {
+        return response.errorCounts().keySet().stream()
+                .anyMatch(error -> needsRetry(response.apiKey().name(), error));
     }
 
-    /** Returns whether a recent fetch took so long that {@link ListedDifference#SLOW_READ} may apply. */
-    boolean readsSlowly() {
-        return fastFetches < RECENT_FETCHES;
+    /** Returns whether the error of {@code subject} is transient, and if so records it for {@link #retries}. */
+    boolean needsRetry(String subject, Errors error) {
+        if (!TRANSIENT.contains(error)) {
+            return false;
+        }
+        retries.add("retry of %s after %s%s"
+                .formatted(subject, error, longestCallNanos >= SLOW_STORAGE_NANOS ? " with slow storage" : ""));
+        return true;
+    }
+
+    void startStep() {
+        retries.clear();
+        longestCallNanos = 0;
+    }
+
+    /** Describes the transient errors of the current step. */
+    Set<String> retries() {
+        return retries;
+    }
+
+    /** Records that a fetch has returned {@code count} records from {@code offset} on. */
+    void onFetched(PartitionModel partition, int offset, int count) {
+        if (slowPositions.remove(partition, offset) || longestCallNanos >= SLOW_READ_NANOS) {
+            slowPositions.put(partition, offset + count);
+        } else {
+            slowPositions.remove(partition);
+        }
+    }
+
+    /** Returns whether {@link ListedDifference#SLOW_READ} may apply to the last fetch of a partition. */
+    boolean readsSlowly(PartitionModel partition) {
+        return slowPositions.containsKey(partition);
     }
 
     AbstractResponse callOnce(ApiMessage request, int version) throws IOException {
         var header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "test", correlationId++);
         ByteBuffer body = RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
         ByteBuffer frame = ByteBuffer.allocate(Integer.BYTES + body.remaining());
+        long start = System.nanoTime();
         socket.getOutputStream().write(frame.putInt(body.remaining()).put(body).array());
         DataInputStream input = new DataInputStream(socket.getInputStream());
-        return AbstractResponse.parseResponse(ByteBuffer.wrap(input.readNBytes(input.readInt())), header);
+        byte[] response = input.readNBytes(input.readInt());
+        longestCallNanos = Math.max(longestCallNanos, System.nanoTime() - start);
+        return AbstractResponse.parseResponse(ByteBuffer.wrap(response), header);
     }
 
     @Override

@@ -1,11 +1,11 @@
 package io.daybook.differential;
 
-import io.daybook.base.exec.Awaiting;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -28,7 +28,7 @@ final class FetchSteps {
     private static final int LARGE_LIMIT = 50 << 20;
     private static final int RESPONSE_BYTES_MAX = 8 << 20;
     private static final int FIRST_VERSION_WITH_SESSIONS = 7;
-    // Without a pause, Daybook can leave the newest records to the next fetch.
+    // See ListedDifference.NEWEST_RECORDS.
     private static final int PAUSE_MILLIS = 6;
 
     private final BrokerPair pair;
@@ -65,19 +65,13 @@ final class FetchSteps {
                 PartitionData result;
                 do {
                     var request = request(broker, Map.of(partition, offset), LARGE_LIMIT);
-                    long from = offset;
-                    // See ListedDifference.SLOW_READ. An empty response must not claim the end, however.
-                    result = Awaiting.value(
-                            "records of " + partition,
-                            () -> broker.fetch(request, version)
-                                    .responses()
-                                    .get(0)
-                                    .partitions()
-                                    .get(0),
-                            found -> FetchResponse.recordsSize(found) > 0
-                                    || found.highWatermark() <= from
-                                    || !broker.readsSlowly());
+                    result = broker.call(request, version, FetchResponseData.class)
+                            .responses()
+                            .get(0)
+                            .partitions()
+                            .get(0);
                     count = checkRecords(partition, offset, result, seen);
+                    broker.onFetched(partition, offset, count);
                     offset += count;
                 } while (count > 0 && offset < result.highWatermark());
                 seen.status(partition.id, result.errorCode());
@@ -99,24 +93,9 @@ final class FetchSteps {
                     .setMaxBytes(limit)
                     .setMaxWaitMs(waitMillis)
                     .setIsolationLevel(isolation);
-            FetchResponseData response = broker.fetch(request, version);
-            if (broker.readsSlowly() && acceptsOffsetBeyondEnd(broker, response, offsets)) {
-                // See ListedDifference.SLOW_READ: the error comes in a later response.
-                response = Awaiting.value(
-                        "OFFSET_OUT_OF_RANGE",
-                        () -> broker.fetch(request, version),
-                        later -> !acceptsOffsetBeyondEnd(broker, later, offsets));
-            }
+            var response = broker.call(request, version, FetchResponseData.class);
             observe(broker, response, offsets, partitionLimit, limit, seen);
         });
-    }
-
-    private static boolean acceptsOffsetBeyondEnd(
-            ComparedBroker broker, FetchResponseData response, Map<PartitionModel, Integer> offsets) {
-        Map<TopicPartition, PartitionData> results = byPartition(broker, response);
-        return offsets.entrySet().stream()
-                .anyMatch(entry -> entry.getValue() > entry.getKey().end()
-                        && results.get(entry.getKey().id).errorCode() == 0);
     }
 
     private static Map<TopicPartition, PartitionData> byPartition(ComparedBroker broker, FetchResponseData response) {
@@ -136,6 +115,7 @@ final class FetchSteps {
         draws.some(topics.partitions(), 24).forEach(partition -> offsets.put(partition, partition.end()));
         Map<PartitionModel, Integer> moved = new LinkedHashMap<>(offsets);
         Map<ComparedBroker, Integer> sessions = Collections.synchronizedMap(new HashMap<>());
+        AtomicBoolean abandoned = new AtomicBoolean();
         for (int round = 0; round < 4; round++) {
             int epoch = round;
             List<PartitionModel> forgotten = round == 2 ? draws.some(List.copyOf(offsets.keySet()), 1) : List.of();
@@ -152,10 +132,19 @@ final class FetchSteps {
                                         .setTopic(partition.id.topic())
                                         .setTopicId(broker.topicId(partition.id.topic()))
                                         .setPartitions(List.of(partition.id.partition()))));
-                        var response = broker.fetch(request, version);
+                        var attempt = (FetchResponse) broker.callOnce(request, version);
+                        if (broker.needsRetry(attempt)) {
+                            // After a retry, the sessions would differ. The error itself still has to be listed.
+                            seen.abandon();
+                            abandoned.set(true);
+                        }
+                        var response = attempt.data();
                         sessions.putIfAbsent(broker, response.sessionId());
                         observe(broker, response, offsets, LARGE_LIMIT, LARGE_LIMIT, seen);
                     });
+            if (abandoned.get()) {
+                return;
+            }
             moved.clear();
             offsets.forEach((partition, offset) -> {
                 if (offset != partition.end()) {
@@ -224,28 +213,26 @@ final class FetchSteps {
             }
             int offset = entry.getValue();
             int count = checkRecords(partition, offset, result, seen);
+            broker.onFetched(partition, offset, count);
             int size = FetchResponse.recordsSize(result);
             if (responseFits) {
                 boolean fits = bytesNeeded(partition, offset) <= partitionLimit;
                 boolean filled = !fits && size + partition.largestBatchBytes() >= partitionLimit / 2;
                 seen.put(
                         partition.id + " records",
-                        filled || offset + count == partition.end() ? "enough" : shortfall(broker, count));
+                        filled || offset + count == partition.end() ? "enough" : shortfall(broker, partition, count));
             }
             records += count;
             bytes += size;
             largestBatch = Math.max(largestBatch, partition.largestBatchBytes());
             oversized += size > partitionLimit ? 1 : 0;
         }
-        boolean exist = offsets.entrySet().stream()
-                .anyMatch(entry -> seen.succeeded(entry.getKey().id)
-                        && entry.getValue() < entry.getKey().end());
-        seen.put("total records", records > 0 || !exist ? "enough" : shortfall(broker, 0));
+        seen.put("has records", records > 0);
         seen.put("exceeds the limits by at most one batch", oversized <= 1 && bytes <= limit + largestBatch);
     }
 
-    private static String shortfall(ComparedBroker broker, int records) {
-        return "only " + records + (broker.readsSlowly() ? " after a slow read" : "");
+    private static String shortfall(ComparedBroker broker, PartitionModel partition, int records) {
+        return "only " + records + (broker.readsSlowly(partition) ? " after a slow read" : "");
     }
 
     private static long bytesNeeded(PartitionModel partition, int offset) {

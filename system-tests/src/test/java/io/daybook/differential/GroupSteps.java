@@ -208,7 +208,7 @@ final class GroupSteps {
                 });
     }
 
-    /** Joins a classic group, stays a member while {@code meanwhile} runs, and leaves. */
+    /** Tries to join a classic group, runs {@code meanwhile}, and leaves the group if it has joined. */
     void asMember(CallSequence.Action meanwhile) throws Exception {
         String group = findGroup();
         int joinVersion = pair.version(ApiKeys.JOIN_GROUP);
@@ -244,8 +244,8 @@ final class GroupSteps {
                 seen.put("sync", broker.call(sync, syncVersion, SyncGroupResponseData.class));
             }
         });
+        meanwhile.run();
         if (result.succeeded("join")) {
-            meanwhile.run();
             describe(group);
             leave(group, members);
         }

@@ -34,6 +34,14 @@ public enum ListedDifference {
     LARGE_BATCH("a batch above `max.message.bytes`", accepted("large batch of small records")),
     COMPACTED_TRUNCATION("DeleteRecords on a compacted topic", accepted("truncating a compacted topic")),
     SLOW_READ("takes over 100 ms to read", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
+    /** {@link FetchSteps} pauses before each fetch, so no observation is exempt. */
+    NEWEST_RECORDS("has only just arrived", ""),
+    SLOW_STORAGE("Storage that takes over 2 s", "retry of .* with slow storage"),
+    UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS"),
+    /** {@link OffsetSteps} does not request it after a deletion. */
+    LARGEST_TIMESTAMP("largest timestamp excludes deleted records", ""),
+    /** {@link TopicSteps} waits for a size. */
+    SIZES("sizes in log directories can lag", ""),
     DUPLICATE_TIME("duplicate batch has no append time", ".* duplicate has an append time: Kafka true, Daybook false"),
     APPEND_TIME("keeps that type and refuses null header values", refused("null header value|change to CreateTime")),
     SPELLING("keep their spelling", "spelling: Kafka false, Daybook FALSE"),

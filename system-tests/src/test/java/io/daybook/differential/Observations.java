@@ -11,6 +11,12 @@ import org.jspecify.annotations.Nullable;
 /** The named values that a client saw in one step on one broker. */
 final class Observations {
     private final Map<String, String> values = new TreeMap<>();
+    private boolean abandoned;
+
+    /** Excludes the values from the comparison, because a transient error has interrupted the step. */
+    void abandon() {
+        abandoned = true;
+    }
 
     void put(String name, @Nullable Object value) {
         values.put(name, String.valueOf(value));
@@ -32,11 +38,15 @@ final class Observations {
 
     /** Compares these observations of Kafka with those of Daybook, and describes each unlisted difference. */
     List<String> unlistedDifferences(Observations daybook) {
+        if (abandoned || daybook.abandoned) {
+            return List.of();
+        }
         Set<String> names = new TreeSet<>(values.keySet());
         names.addAll(daybook.values.keySet());
         return names.stream()
                 .filter(name -> !get(name).equals(daybook.get(name)))
                 .map(name -> "%s: Kafka %s, Daybook %s".formatted(name, get(name), daybook.get(name)))
+                .peek(d -> { if (!d.contains("in Produce")) System.out.println("TMP " + d); })
                 .filter(difference -> !ListedDifference.permits(difference))
                 .toList();
     }

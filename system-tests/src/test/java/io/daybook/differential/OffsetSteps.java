@@ -36,7 +36,7 @@ final class OffsetSteps {
                 0L,
                 draws.timestamp(),
                 Long.MAX_VALUE));
-        // Append times depend on the clock, and Kafka reports deleted records until it removes their segment.
+        // Append times depend on the clock. For deleted records, see ListedDifference.LARGEST_TIMESTAMP.
         if (version >= 7 && !partition.appendTime && partition.start == 0) {
             times.add(ListOffsetsRequest.MAX_TIMESTAMP);
         }

@@ -51,6 +51,11 @@ final class ProduceSteps {
             return records.size() > 1 && encode(0).sizeInBytes() > partition.batchBytesMax;
         }
 
+        /** Returns whether {@link ListedDifference#UNKNOWN_PRODUCER} may apply. */
+        boolean continuesUnknownProducer() {
+            return sequence > 0 && partition.retriable.isEmpty();
+        }
+
         @Override
         public String toString() {
             return "%s: %s records, %s bytes, %s, keyed=%s epoch=%s sequence=%s corrupt=%s"
@@ -167,7 +172,9 @@ final class ProduceSteps {
             String name = version < FIRST_VERSION_WITH_IDS ? topic.name() : broker.topicName("", topic.topicId());
             for (var result : topic.partitionResponses()) {
                 TopicPartition id = new TopicPartition(name, result.index());
-                if (ComparedBroker.TRANSIENT.contains(Errors.forCode(result.errorCode()))) {
+                boolean unknown = pending.stream()
+                        .anyMatch(batch -> batch.partition().id.equals(id) && batch.continuesUnknownProducer());
+                if (broker.needsRetry(unknown ? "an unknown producer" : "PRODUCE", Errors.forCode(result.errorCode()))) {
                     again.add(id);
                 } else if (seen.status(id, result.errorCode())) {
                     seen.put(id + " offset", result.baseOffset());

@@ -216,7 +216,7 @@ final class TopicSteps {
                         .setPartitions(List.of(partition.id.partition())));
         int version = pair.version(ApiKeys.DESCRIBE_LOG_DIRS);
         pair.read("DescribeLogDirs v%s %s".formatted(version, partition), (broker, seen) -> {
-            // Daybook learns sizes from the bookies, and both brokers free deleted records in their own time.
+            // Both brokers free deleted records in their own time. For the wait, see ListedDifference.SIZES.
             boolean comparesSize = partition.start == 0;
             Awaiting.until("a size for " + partition, () -> {
                 long bytes = 0;

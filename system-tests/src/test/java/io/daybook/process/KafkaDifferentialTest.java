@@ -81,15 +81,29 @@ final class KafkaDifferentialTest {
                 (kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
     }
 
-    private static void compare(long seed, String kafka, KafkaProxyProcess proxy) throws IOException {
-        CallSequence.compare(seed, kafka, proxy.kafkaAddress(), kill -> {
-            if (kill) {
-                proxy.process().kill();
-            } else {
-                proxy.process().close();
-            }
-            proxy.restart();
-        });
+    private void compare(long seed, String kafka, KafkaProxyProcess proxy) throws IOException, InterruptedException {
+        try {
+            CallSequence.compare(seed, kafka, proxy.kafkaAddress(), kill -> restart(proxy, kill));
+        } catch (AssertionError failure) {
+            dumpThreads(proxy.process().process().pid(), "proxy-" + seed, failure);
+            dumpThreads(ProcessHandle.current().pid(), "bookies-" + seed, failure);
+            System.out.printf(
+                    "Seed %s failed. Logs and thread dumps are in %s. The proxy logged:%n%s",
+                    seed, directory, Files.readString(directory.resolve("proxy.log")));
+            throw failure;
+        }
+    }
+
+    private static void restart(KafkaProxyProcess proxy, boolean kill) throws IOException, InterruptedException {
+        if (kill) {
+            proxy.process().kill();
+        } else {
+            // There is no fallback to SIGKILL, so a shutdown that hangs fails the step.
+            Process process = proxy.process().process();
+            process.destroy();
+            process.waitFor();
+        }
+        proxy.restart();
     }
 
     private void withBrokers(WithBrokers test) throws Exception {
@@ -103,6 +117,22 @@ final class KafkaDifferentialTest {
                 var proxy = new KafkaProxyProcess(
                         directory.resolve("proxy.log"), bookies.uri().toString())) {
             test.run(kafka.start(1, KAFKA_SETTINGS), proxy);
+        }
+    }
+
+    /** Writes the threads of a JVM to a file beside the logs. A failure to do so is added to {@code failure}. */
+    private void dumpThreads(long pid, String name, AssertionError failure) throws InterruptedException {
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        try {
+            Process dump = new ProcessBuilder(jcmd, Long.toString(pid), "Thread.print")
+                    .redirectErrorStream(true)
+                    .redirectOutput(directory.resolve(name + ".threads").toFile())
+                    .start();
+            if (!dump.waitFor(1, TimeUnit.MINUTES)) {
+                dump.destroyForcibly();
+            }
+        } catch (IOException notStarted) {
+            failure.addSuppressed(notStarted);
         }
     }
 }
