@@ -106,7 +106,6 @@ final class BrokerPair {
         await("Kafka", onKafka);
         List<String> differences = new ArrayList<>(expected.unlistedDifferences(actual));
         for (String retry : daybook.retries()) {
-            System.out.println("TMP " + recovering + " " + retry);
             if (!recovering && !retry.matches(COORDINATOR_LOADING) && !ListedDifference.permits(retry)) {
                 differences.add(retry);
             }

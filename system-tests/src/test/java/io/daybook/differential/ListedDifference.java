@@ -15,44 +15,49 @@ public enum ListedDifference {
             "calls that manage replicas, leaders and controllers",
             absentCalls("ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"
                     + "|UNREGISTER_BROKER|UPDATE_FEATURES")),
-    LEADER_EPOCHS("no leader epochs", absentCalls("OFFSET_FOR_LEADER_EPOCH") + "|leader epoch: Kafka 0, Daybook -1"),
+    LEADER_EPOCHS("Leader epochs", absentCalls("OFFSET_FOR_LEADER_EPOCH") + "|leader epoch: Kafka 0, Daybook -1"),
+    VERSIONS(
+            "newest versions of some calls",
+            "versions of (ALTER_PARTITION_REASSIGNMENTS|DESCRIBE_CLUSTER|DESCRIBE_GROUPS|FIND_COORDINATOR"
+                    + "|INIT_PRODUCER_ID|METADATA|OFFSET_COMMIT|OFFSET_FETCH|PRODUCE)"
+                    + ": Kafka (\\d+) to \\d+, Daybook \\2 to \\d+"),
     SYNC("Every acknowledgement is synced", "default of flush.(ms|messages): .*"),
-    SEGMENT_AGE("defaults of retention and segments are the namespace's", "default of segment.ms: .*"),
-    PARTITIONS("at most 500 partitions", refused("501 partitions")),
-    LEADING_DOT("cannot start with a dot", refused("leading dot")),
-    LARGE_RECORD("a record has at most 4 MiB", refused("9 MiB record")),
-    REPLICAS("more replicas than brokers", accepted("more replicas than brokers")),
+    SEGMENT_AGE("those of segments, are the namespace's", "default of segment.ms: .*"),
+    PARTITIONS("at most 500 partitions", refused("501 partitions", "INVALID_PARTITIONS")),
+    LEADING_DOT("cannot start with a dot", refused("leading dot", "INVALID_TOPIC_EXCEPTION")),
+    LARGE_RECORD("a record has at most 4 MiB", refused("9 MiB record", "MESSAGE_TOO_LARGE")),
+    REPLICAS("[replication factor](#brokers-and-leaders) has no effect", accepted("more replicas than brokers")),
     CONFIG_RANGES(
-            "config values outside Kafka's ranges",
+            "have other ranges",
             accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
     OLD_CONFIGS(
-            "configs of Kafka 3",
+            "many have no effect",
             "(default|type) of message.(downconversion.enable|format.version|timestamp.difference.max.ms): Kafka absent.*"),
     FUTURE_TIMESTAMP(
-            "timestamps in the future",
+            "future timestamps",
             accepted("future timestamp") + "|default of message.timestamp.after.max.ms: .*"),
-    LARGE_BATCH("a batch above `max.message.bytes`", accepted("large batch of small records")),
+    LARGE_BATCH("above `max.message.bytes`", accepted("large batch of small records")),
     COMPACTED_TRUNCATION("DeleteRecords on a compacted topic", accepted("truncating a compacted topic")),
-    SLOW_READ("takes over 100 ms to read", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
+    SLOW_READ("can leave a slow partition", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
     /** {@link FetchSteps} pauses before each fetch, so no observation is exempt. */
-    NEWEST_RECORDS("has only just arrived", ""),
-    SLOW_STORAGE("Storage that takes over 2 s", "retry of .* with slow storage"),
+    NEWEST_RECORDS("the newest records to a later fetch", ""),
+    SLOW_STORAGE("**Slow storage** causes retriable errors", "retry of .* with slow storage"),
     UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS"),
     /** {@link OffsetSteps} does not request it after a deletion. */
-    LARGEST_TIMESTAMP("largest timestamp excludes deleted records", ""),
+    LARGEST_TIMESTAMP("the largest excludes deleted records", ""),
     /** {@link TopicSteps} waits for a size. */
-    SIZES("sizes in log directories can lag", ""),
-    DUPLICATE_TIME("duplicate batch has no append time", ".* duplicate has an append time: Kafka true, Daybook false"),
-    APPEND_TIME("keeps that type and refuses null header values", refused("null header value|change to CreateTime")),
+    SIZES("sizes in [log directories](#brokers-and-leaders) can lag", ""),
+    DUPLICATE_TIME("a duplicate's append time", ".* duplicate has an append time: Kafka true, Daybook false"),
+    APPEND_TIME("keeps that type and refuses null header values", refused("null header value", "INVALID_RECORD") + "|" + refused("change to CreateTime", "INVALID_CONFIG")),
     SPELLING("keep their spelling", "spelling: Kafka false, Daybook FALSE"),
-    OFFSETS_TOPIC("no topic `__consumer_offsets`", refused("offsets topic")),
-    LOG_START("no Produce response has the log start offset", ".* log start in Produce: Kafka \\d+, Daybook -1"),
+    OFFSETS_TOPIC("the topic `__consumer_offsets`", refused("offsets topic", "UNKNOWN_TOPIC_OR_PARTITION")),
+    LOG_START("lack the log start offset", ".* log start in Produce: Kafka \\d+, Daybook -1"),
     /** {@link GroupSteps} deletes such groups before a restart, so no observation is exempt. */
     UNUSED_GROUP("without members and offsets can disappear", ""),
-    MISSING_TIMESTAMP("record without a timestamp", "timestamp is missing: Kafka true, Daybook false"),
+    MISSING_TIMESTAMP("A missing one becomes the append time", "timestamp is missing: Kafka true, Daybook false"),
     /** {@link FetchSteps} applies the size limit. */
     RESPONSES(
-            "**Fetch responses are uncompressed** and have at most 8 to 55 MiB",
+            "are uncompressed, can be smaller",
             "fetched codec: Kafka gzip, Daybook none|default of compression.type: .*");
 
     private final String quote;
@@ -71,8 +76,8 @@ public enum ListedDifference {
         return "(" + cases + ") error: Kafka [A-Z_]+, Daybook NONE";
     }
 
-    private static String refused(String cases) {
-        return "(" + cases + ") error: Kafka NONE, Daybook [A-Z_]+";
+    private static String refused(String name, String error) {
+        return name + " error: Kafka NONE, Daybook " + error;
     }
 
     public String quote() {

@@ -46,7 +46,6 @@ final class Observations {
         return names.stream()
                 .filter(name -> !get(name).equals(daybook.get(name)))
                 .map(name -> "%s: Kafka %s, Daybook %s".formatted(name, get(name), daybook.get(name)))
-                .peek(d -> { if (!d.contains("in Produce")) System.out.println("TMP " + d); })
                 .filter(difference -> !ListedDifference.permits(difference))
                 .toList();
     }

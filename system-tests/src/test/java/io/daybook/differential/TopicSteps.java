@@ -26,7 +26,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Creates, grows, describes and deletes the topics that hold records. At least one topic always exists. */
 final class TopicSteps {
-    static final int TIMEOUT_MILLIS = 60_000;
+    /** The default of clients. It is below the timeout of the socket, so that a broker can report what is stuck. */
+    static final int TIMEOUT_MILLIS = 30_000;
 
     private static final List<Map<String, String>> CONFIGS = List.of(
             Map.of(),
