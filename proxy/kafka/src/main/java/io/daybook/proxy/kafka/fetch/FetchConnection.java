@@ -46,6 +46,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private @Nullable ScheduledFuture<?> sweep;
     private final FetchSession session;
     private final ServingOrder order = new ServingOrder();
+    private final UnavailablePartitions unavailable = new UnavailablePartitions();
     private long respondedNanos;
 
     FetchConnection(FetchComponents components, FetchSession session, EventExecutor executor) {
@@ -75,7 +76,10 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         PendingFetch fetch = new PendingFetch(request, wanted, this, order, components, clock.nanos() - respondedNanos);
         current = fetch;
         fetch.start();
-        return fetch.results().thenApply(results -> FetchResponse.of(session.respond(message, results)));
+        return fetch.results().thenApply(results -> {
+            unavailable.adapt(results.values(), request.version(), clock.nanos());
+            return FetchResponse.of(session.respond(message, results));
+        });
     }
 
     @Override
@@ -97,6 +101,9 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         discard(target);
         PartitionReader reader = new PartitionReader(
                 partition, stream, offset, afterOutage, components, executor, turns, this::onChange);
+        if (old != null && old.stream().equals(stream.id()) && old.wasLeader()) {
+            reader.onLeading();
+        }
         readers.put(target, reader);
         if (sweep == null) {
             sweep = executor.scheduleWithFixedDelay(

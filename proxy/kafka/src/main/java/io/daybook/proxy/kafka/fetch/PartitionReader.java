@@ -93,6 +93,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // Whether the position is beyond the tail, and has been given time to appear.
     private boolean awaitsPosition;
     private boolean servedInTurn;
+    private boolean wasLeader;
 
     /** A follower of the stream, and the state of its reads. */
     private static final class Source {
@@ -402,11 +403,22 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     private boolean isIncomplete() {
-        return switch (state) {
-            case LOCATING -> isConfirmed() && !awaitsPosition;
-            case FOLLOWING -> buffer.end() < existingEnd && !isFull();
-            case FAILED, CLOSED -> false;
-        };
+        return state == State.FOLLOWING && buffer.end() < existingEnd && !isFull();
+    }
+
+    /** Returns whether the first check of the position is still running. */
+    boolean isLocating() {
+        return state == State.LOCATING && !awaitsPosition;
+    }
+
+    /** Reports that this proxy is the partition's leader. */
+    void onLeading() {
+        wasLeader = true;
+    }
+
+    /** Returns whether this proxy has been the leader while the connection fetched the partition. */
+    boolean wasLeader() {
+        return wasLeader;
     }
 
     boolean waitsForTurn() {

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.Action;
@@ -9,6 +10,7 @@ import io.daybook.proxy.service.ReadOperations;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.TopicPartition;
@@ -24,9 +26,11 @@ final class PartitionStreams {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionStreams.class);
 
     private final TopicCatalog catalog;
+    private final Brokers brokers;
     private final ReadOperations reads;
 
-    PartitionStreams(TopicCatalog catalog, ReadOperations reads) {
+    PartitionStreams(TopicCatalog catalog, Brokers brokers, ReadOperations reads) {
+        this.brokers = brokers;
         this.catalog = catalog;
         this.reads = reads;
     }
@@ -56,6 +60,16 @@ final class PartitionStreams {
             throw new UnknownTopicOrPartitionException("topic %s has no partition %d".formatted(topic.name(), index));
         }
         return reads.stream(partition.stream());
+    }
+
+    boolean isLeader(Topic.Partition partition) {
+        return brokers.leader(partition.stream().name(), partition.owner()).equals(Optional.of(brokers.self()));
+    }
+
+    boolean isOwnedByAnotherBroker(Topic.Partition partition) {
+        return brokers.at(partition.owner())
+                .filter(owner -> !owner.equals(brokers.self()))
+                .isPresent();
     }
 
     /** See {@link ReadOperations#describe}. */

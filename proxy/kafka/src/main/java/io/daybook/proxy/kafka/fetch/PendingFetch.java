@@ -37,15 +37,18 @@ import org.jspecify.annotations.Nullable;
  * unavailable partition does not hold up the others:
  *
  * <ul>
- *   <li>for the offsets of a new reader, and for the first records of an empty response, by {@link #LOAD_TIMEOUT_NANOS};
+ *   <li>for anything while the response has no records, by {@link #LOAD_TIMEOUT_NANOS}, or for a new reader by
+ *       {@link #FIRST_LOAD_TIMEOUT_NANOS}; the partition is then reported as unavailable;
  *   <li>for the confirmation of a high watermark, by the {@link WatermarkCheck};
- *   <li>for further records within the request's limits, by the {@link ReadWait}.
+ *   <li>for the offsets of a new reader, and further records within the request's limits, by the {@link ReadWait}.
  * </ul>
  *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class PendingFetch {
     private static final long LOAD_TIMEOUT_NANOS = 5_000_000_000L;
+    // Some clients give up 10 s after max_wait_ms.
+    private static final long FIRST_LOAD_TIMEOUT_NANOS = 9_000_000_000L;
     private static final long OVERDUE_CHECK_NANOS = 100_000_000;
     // The limit of a response is a fraction of the memory budget, up to the default of a Kafka broker.
     private static final int RESPONSE_BUDGET_DIVISOR = 8;
@@ -55,7 +58,6 @@ final class PendingFetch {
     private static final int RESPONSE_OVERHEAD_BYTES = 64;
     private static final int TOPIC_OVERHEAD_BYTES = 24;
     private static final int PARTITION_OVERHEAD_BYTES = 48;
-    private static final short STORAGE_ERROR_VERSION_MIN = 6;
 
     /** The readers of the connection. */
     interface Readers {
@@ -98,6 +100,10 @@ final class PendingFetch {
 
         Errors error() {
             return reader == null ? refusal : reader.error();
+        }
+
+        boolean hasUnread() {
+            return reader != null && offset < reader.tail();
         }
 
         /** Returns the size of the records that could be sent now. */
@@ -213,6 +219,7 @@ final class PendingFetch {
                     || !current.partition().equals(partition)) {
                 use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
+            redirectIfMoved(slot, topic.partitions().get(partition.partition()));
         } catch (UnknownTopicOrPartitionException noSuchPartition) {
             refuse(slot, Errors.UNKNOWN_TOPIC_OR_PARTITION);
         } catch (CompletionException failure) {
@@ -222,6 +229,18 @@ final class PendingFetch {
             if (current == null || error != Errors.KAFKA_STORAGE_ERROR) {
                 refuse(slot, ofTopic(error));
             }
+        }
+    }
+
+    /** Sends a consumer that has come to the leader on to a new owner. If it stays, its next fetch is served. */
+    private void redirectIfMoved(Slot slot, Topic.Partition partition) {
+        PartitionReader reader = Objects.requireNonNull(slot.reader);
+        if (reader.wasLeader()) {
+            if (components.streams().isOwnedByAnotherBroker(partition)) {
+                refuse(slot, Errors.NOT_LEADER_OR_FOLLOWER);
+            }
+        } else if (components.streams().isLeader(partition)) {
+            reader.onLeading();
         }
     }
 
@@ -302,7 +321,7 @@ final class PendingFetch {
     private long waitForExisting(long now, boolean empty, boolean hasSpace) {
         // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's
         // records.
-        long holdNanos = empty || pauseNanos > WatermarkCheck.TIMEOUT_NANOS
+        long holdNanos = pauseNanos > WatermarkCheck.TIMEOUT_NANOS
                 ? WatermarkCheck.TIMEOUT_NANOS
                 : WatermarkCheck.HOLD_NANOS;
         long bytesBefore = 0;
@@ -311,13 +330,18 @@ final class PendingFetch {
             if (slot.error() != Errors.NONE) {
                 continue;
             }
-            if (reader == null || reader.tail() < 0) {
-                if (reader == null ? now - startedNanos < LOAD_TIMEOUT_NANOS : reader.isAwaited(LOAD_TIMEOUT_NANOS)) {
+            if (reader == null || reader.tail() < 0 || reader.isLocating()) {
+                if (reader == null
+                        ? now - startedNanos < (empty ? LOAD_TIMEOUT_NANOS : ReadWait.MAX_NANOS)
+                        : reader.isAwaited(empty ? FIRST_LOAD_TIMEOUT_NANOS : ReadWait.MAX_NANOS)) {
                     return OVERDUE_CHECK_NANOS;
                 }
                 continue;
             }
-            long nanos = reader.confirmationWaitNanos(holdNanos);
+            if (empty && (!reader.isConfirmed() || slot.hasUnread()) && reader.isAwaited(FIRST_LOAD_TIMEOUT_NANOS)) {
+                return OVERDUE_CHECK_NANOS;
+            }
+            long nanos = reader.confirmationWaitNanos(empty ? LOAD_TIMEOUT_NANOS : holdNanos);
             if (bytesBefore < recordBytesMax && (hasSpace || !reader.waitsForTurn())) {
                 nanos = Math.max(nanos, reader.readWaitNanos(now));
             }
@@ -338,7 +362,7 @@ final class PendingFetch {
             if (error != Errors.NONE && error != Errors.KAFKA_STORAGE_ERROR) {
                 return 0;
             }
-            hasUnread |= error == Errors.NONE && slot.reader != null && slot.offset < slot.reader.tail();
+            hasUnread |= error == Errors.NONE && slot.hasUnread();
         }
         if (bytes == 0 && hasUnread && now - startedNanos < LOAD_TIMEOUT_NANOS) {
             return OVERDUE_CHECK_NANOS;
@@ -368,7 +392,8 @@ final class PendingFetch {
         try (Reservation memory = components.responses().newReservation()) {
             takeRecords(reserve(memory));
             Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
-            slots.forEach((target, slot) -> all.put(target, result(slot)));
+            boolean empty = ranked.stream().allMatch(slot -> slot.records.sizeInBytes() == 0);
+            slots.forEach((target, slot) -> all.put(target, result(slot, empty)));
             stop();
             readers.onFinished();
             results.complete(all);
@@ -405,7 +430,7 @@ final class PendingFetch {
         }
     }
 
-    private PartitionData result(Slot slot) {
+    private PartitionData result(Slot slot, boolean emptyResponse) {
         PartitionReader reader = slot.reader;
         PartitionData result =
                 new PartitionData().setPartitionIndex(slot.target.index()).setRecords(slot.records);
@@ -414,16 +439,16 @@ final class PendingFetch {
             reader.onResponse();
             error = ofTopic(error);
         }
-        // Without records, an unconfirmed high watermark would tell the consumer that it has reached the end.
-        if (error == Errors.NONE && reader != null && (reader.isConfirmed() || slot.records.sizeInBytes() > 0)) {
+        if (error == Errors.NONE
+                && slot.records.sizeInBytes() == 0
+                && (reader == null || reader.isLocating() || !reader.isConfirmed() || (emptyResponse && slot.hasUnread()))) {
+            error = Errors.KAFKA_STORAGE_ERROR;
+        }
+        // An unconfirmed high watermark must not tell the consumer that it has reached the end.
+        if (error == Errors.NONE && reader != null && (reader.isConfirmed() || reader.buffer().position() < reader.tail())) {
             return result.setHighWatermark(reader.tail())
                     .setLastStableOffset(reader.tail())
                     .setLogStartOffset(reader.head());
-        }
-        if (error == Errors.NONE || error == Errors.KAFKA_STORAGE_ERROR) {
-            error = request.version() >= STORAGE_ERROR_VERSION_MIN
-                    ? Errors.KAFKA_STORAGE_ERROR
-                    : Errors.NOT_LEADER_OR_FOLLOWER;
         }
         return result.setErrorCode(error.code())
                 .setHighWatermark(FetchResponse.INVALID_HIGH_WATERMARK)

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -19,8 +20,8 @@ public final class ReadApis {
 
     /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}. */
     public static void register(
-            ApiRegistry apis, TopicCatalog catalog, StreamService service, ProxyComponents components) {
-        PartitionStreams streams = new PartitionStreams(catalog, service.reads());
+            ApiRegistry apis, TopicCatalog catalog, Brokers brokers, StreamService service, ProxyComponents components) {
+        PartitionStreams streams = new PartitionStreams(catalog, brokers, service.reads());
         LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);

@@ -1,0 +1,151 @@
+package io.daybook.proxy.kafka.fetch;
+
+import static io.daybook.proxy.kafka.fetch.WireClient.fetchOf;
+import static io.daybook.proxy.kafka.fetch.WireClient.offsets;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Awaiting;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.SilentRelay;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.io.IOException;
+import java.util.List;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.requests.MetadataResponse;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Fetches from a proxy that loses ZooKeeper, or a partition. */
+@Tag("kafka")
+class FetchOutageTest {
+    private final MetadataUri uri = SharedCluster.uri();
+    private final SilentRelay relay = SilentRelay.to(uri.servers().get(0));
+    private final MetadataUri relayed = new MetadataUri(List.of(relay.address()), uri.tree(), uri.root());
+    private final KafkaProxies proxies = new KafkaProxies();
+    private final ProxyProcess proxy = proxies.start(KafkaProxies.CONFIG, relayed);
+    private final WireClient consumer = new WireClient(proxy);
+    private final WireClient producer = new WireClient(proxy);
+    private final Namespace direct =
+            Namespaces.connect(uri.toString(), proxies.namespace()).join();
+
+    FetchOutageTest() throws IOException {}
+
+    @BeforeEach
+    void createTopics() throws IOException {
+        direct.create("idle").join();
+        direct.create("busy").join();
+        producer.produce("busy", 1);
+        assertThat(offsets(consumer.fetch("busy", 0))).containsExactly(0L);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        try (relay;
+                proxies;
+                direct;
+                consumer;
+                producer) {
+            endOutage();
+        }
+    }
+
+    private void endOutage() throws IOException {
+        relay.dropResponses(false);
+        relay.disconnect();
+    }
+
+    /** Leaves the topic "idle" with one record in a closed segment. */
+    private void writeDirectly() {
+        StreamWriter writer = direct.openWriter("idle").join();
+        writer.append(LogRecord.of("value")).join();
+        writer.close().join();
+    }
+
+    @Test
+    void waitsForASlowFirstRead() throws IOException {
+        writeDirectly();
+        assertThat(consumer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP).offset()).isOne();
+        relay.dropResponses(true);
+        consumer.send(fetchOf("idle", 0), 12);
+        assertThat(producer.fetch(fetchOf("busy", 1).setMaxWaitMs(5_200))).hasSize(1);
+        endOutage();
+
+        assertThat(offsets(consumer.receiveFetch().get(0))).containsExactly(0L);
+    }
+
+    /** Starts a proxy and waits until the first one knows it. */
+    private ProxyProcess startPeer(MetadataUri metadata) {
+        ProxyProcess peer = proxies.start(KafkaProxies.CONFIG, metadata);
+        Awaiting.until("the peer is known", () -> {
+            producer.send(new MetadataRequestData(), 9);
+            return ((MetadataResponse) producer.receive()).brokers().size() == 2;
+        });
+        return peer;
+    }
+
+    @Test
+    void sendsAConsumerToTheNewOwnerOnce() throws IOException {
+        ProxyProcess peer = startPeer(uri);
+        Awaiting.real(new ProxyCalls().give(proxy.url(), "busy", peer.url()));
+
+        Awaiting.until(
+                "the consumer is redirected",
+                () -> consumer.fetch("busy", 1).errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code());
+        assertThat(offsets(consumer.fetch("busy", 0))).containsExactly(0L);
+        assertThat(offsets(producer.fetch("busy", 0))).containsExactly(0L);
+    }
+
+    @Test
+    void reportsNoOldEndOfAnIdlePartitionThatAnotherProxyHasAcquired() throws IOException {
+        ProxyProcess peer = startPeer(uri);
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
+        relay.dropResponses(true);
+        Awaiting.real(new ProxyCalls().take(peer.url(), "idle", true));
+        assertNoOldEnd(peer, "idle", 0);
+    }
+
+    @Test
+    void reportsNoOldEndAfterAnUnnoticedTakeover() throws IOException {
+        ProxyProcess peer = startPeer(uri);
+        assertThat(consumer.fetch("busy", 1).highWatermark()).isOne();
+        relay.dropResponses(true);
+        direct.openWriter("busy", WriterOptions.takingOver()).join().close().join();
+        Awaiting.real(new ProxyCalls().take(peer.url(), "busy", true));
+        assertNoOldEnd(peer, "busy", 1);
+    }
+
+    private void assertNoOldEnd(ProxyProcess owner, String topic, long end) throws IOException {
+        try (WireClient writer = new WireClient(owner)) {
+            writer.produce(topic, 1);
+        }
+        assertThat(consumer.fetch(topic, end).highWatermark()).isEqualTo(-1);
+        endOutage();
+        Awaiting.value("the record arrives", () -> offsets(consumer.fetch(topic, end)), List.of(end)::equals);
+    }
+
+    /** kafkajs, which sends version 11, discards a response in which any partition has an error. */
+    @Test
+    void reportsAnUnavailablePartitionToOlderClientsWithoutAnError() throws IOException {
+        relay.dropResponses(true);
+        direct.create("unknown").join();
+        consumer.send(fetchOf(List.of("busy", "unknown")), 11);
+        List<PartitionData> results = consumer.receiveFetch();
+
+        assertThat(results).map(PartitionData::errorCode).containsOnly(Errors.NONE.code());
+        assertThat(results).map(PartitionData::highWatermark).containsExactly(1L, -1L);
+        assertThat(offsets(results.get(0))).containsExactly(0L);
+    }
+}
