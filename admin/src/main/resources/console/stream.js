@@ -1,21 +1,20 @@
 // The page of one stream. Its path is NAME/TAB, or NAME/records/OFFSET.
 
-import { exact, poll, request, streamPath } from "./api.js";
+import { exact, request, streamPath } from "./api.js";
 import { chart, charts } from "./charts.js";
 import { consumersTab } from "./consumers.js";
+import { DetailPage, commonFigures } from "./detail-page.js";
 import { h } from "./dom.js";
-import { bytes, capitalize, count, plural, rate } from "./format.js";
+import { bytes, count, plural } from "./format.js";
 import { emptyState, errorMessage, figures, ledgerLink, pageHeader, stateBadge, streamHref, table, topicHref } from "./parts.js";
 import { RecordBrowser } from "./record-browser.js";
 import { appendRecord, recordsTab } from "./records.js";
 import { settingsTab } from "./settings.js";
-import { retention } from "./streams.js";
 import { whenLoaded } from "./token.js";
 
-const TABS = ["records", "consumers", "charts", "segments", "settings"];
 const SEGMENTS_MAX = 200;
 
-// The displayed stream: its name, its source from poll(), and the record browser while the records tab is open.
+// The DetailPage, while this page is open.
 let selected;
 
 export const title = ([name]) => `Stream ${name}`;
@@ -23,22 +22,16 @@ export const title = ([name]) => `Stream ${name}`;
 export function open(changed, [name, tab = "records", offset]) {
   if (selected?.name !== name) {
     close();
-    selected = { name, source: poll((signal) => load(name, signal), () => onLoaded(changed)) };
+    selected = new DetailPage(name, (signal) => load(name, signal), () => onLoaded(changed));
   }
-  closeBrowser();
-  Object.assign(selected, { tab, offset });
+  selected.selectTab(tab);
+  selected.offset = offset;
   onLoaded(changed);
 }
 
 export function close() {
-  selected?.source.stop();
-  closeBrowser();
+  selected?.close();
   selected = undefined;
-}
-
-function closeBrowser() {
-  selected?.browser?.stop();
-  delete selected?.browser;
 }
 
 async function load(name, signal) {
@@ -47,16 +40,14 @@ async function load(name, signal) {
   return request(`/api/v2/streams/${stream.id}`, { signal }).then((details) => ({ stream, details }), (detailsFailure) => ({ stream, detailsFailure }));
 }
 
-/** Keeps the record browser on the current stream, which may have been deleted or created again. */
 function onLoaded(changed) {
   const stream = selected.source.data?.stream;
-  if (selected.browser?.stream.id !== stream?.id) closeBrowser();
-  if (stream && selected.tab === "records") selected.browser ??= new RecordBrowser(stream, selected.offset, changed);
+  selected.keepBrowser(stream?.id, () => new RecordBrowser(stream, selected.offset, changed));
   changed();
 }
 
 export function view() {
-  const { name, source, tab } = selected;
+  const { name, source } = selected;
   const stream = source.data?.stream;
   return [
     pageHeader(name, {
@@ -66,8 +57,7 @@ export function view() {
     }),
     whenLoaded(source, (data) => [
       data.details ? summary(stream, data.details.stream) : errorMessage(data.detailsFailure),
-      h("nav.tabs", { "data-key": "tabs", "aria-label": "Sections of the stream" }, TABS.map((each) => h("a", { href: streamHref(name, each), "aria-current": each === tab && "page" }, capitalize(each)))),
-      h("div.page", { "data-key": `tab ${tab}` }, content(data)),
+      ...tabs(data),
     ]),
   ];
 }
@@ -82,28 +72,19 @@ function summary(stream, { status, recordsPerSecond }) {
   return figures(
     ["Records", count(tail - head), tail > head ? `offsets ${head} to ${tail - 1n}` : `next offset ${tail}`],
     ["Size", bytes(status.bytes), `in ${plural(stream.segments, "segment")}`],
-    ["Append rate", rate(recordsPerSecond), "records per second"],
-    ["Largest lag", status.consumers > 0 ? count(status.lag) : "–", plural(status.consumers, "consumer")],
-    ["Retention", retention(status), `replication ${status.replication}`],
+    ...commonFigures(status, recordsPerSecond),
   );
 }
 
-function content({ stream, details }) {
+function tabs({ stream, details }) {
   const refresh = () => void selected?.source.refresh();
-  switch (selected.tab) {
-    case "records":
-      return recordsTab(selected.browser);
-    case "consumers":
-      return details && consumersTab(stream, details, refresh);
-    case "charts":
-      return details && history(details);
-    case "segments":
-      return segments(stream, details);
-    case "settings":
-      return settingsTab(stream, refresh);
-    default:
-      return emptyState("This section does not exist.");
-  }
+  return selected.tabs("stream", streamHref, {
+    records: () => recordsTab(selected.browser),
+    consumers: () => details && consumersTab(stream, details, refresh),
+    charts: () => details && history(details),
+    segments: () => segments(stream, details),
+    settings: () => settingsTab(stream, refresh),
+  });
 }
 
 const history = ({ history: samples, stream: { status } }) =>

@@ -21,8 +21,6 @@ async function forEachConcurrently(items, action) {
 
 export class TopicBrowser extends RecordPage {
   partitioned = true;
-  /** The id of the topic. */
-  id;
   /** The displayed records are the matches among the "searched" records between these positions. */
   start = [];
   end = [];
@@ -34,9 +32,8 @@ export class TopicBrowser extends RecordPage {
   #cache = new TopicRecords();
 
   /** Starts with the live tail of the given partitions from the API. */
-  constructor(id, partitions, changed) {
+  constructor(partitions, changed) {
     super(changed);
-    this.id = id;
     this.update(partitions);
     this.follow();
   }

@@ -33,7 +33,7 @@ return (async () => {
   const open = (...tails) => {
     browser?.stop();
     partitions = tails.map((tail) => ({ tail }));
-    browser = new TopicBrowser("0", rows(), () => {});
+    browser = new TopicBrowser(rows(), () => {});
     return shown();
   };
   const move = (method) => {
