@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A proxy process with a Kafka port, which keeps its ports when it is restarted. */
 final class KafkaProxyProcess implements AutoCloseable {
@@ -22,14 +23,15 @@ final class KafkaProxyProcess implements AutoCloseable {
         this.log = log;
         this.metadata = metadata;
         this.settings = List.of(settings);
-        this.process = start();
+        this.process = start(null);
     }
 
-    private DaybookProcess start() throws IOException {
+    private DaybookProcess start(@Nullable Path release) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("proxy", "start", "--metadata", metadata));
         arguments.addAll(List.of("--port", port(httpAddress), "--set", "proxy.kafka.port=" + port(kafkaAddress)));
         settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
-        DaybookProcess started = DaybookProcess.start(log, arguments);
+        DaybookProcess started =
+                release == null ? DaybookProcess.start(log, arguments) : DaybookProcess.startRelease(release, log, arguments);
         String ready = started.awaitReady();
         httpAddress = ready.replaceAll(".*http=(\\S+).*", "$1");
         kafkaAddress = ready.replaceAll(".*kafka=(\\S+).*", "$1");
@@ -42,7 +44,12 @@ final class KafkaProxyProcess implements AutoCloseable {
 
     /** Starts the proxy again after it has exited. */
     void restart() throws IOException {
-        process = start();
+        process = start(null);
+    }
+
+    /** Starts the proxy again after it has exited, with the jars of another release. */
+    void restartAs(Path release) throws IOException {
+        process = start(release);
     }
 
     DaybookProcess process() {
