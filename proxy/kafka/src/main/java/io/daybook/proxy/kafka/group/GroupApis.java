@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.group;
 
+import io.daybook.base.exec.Loop;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.Brokers;
@@ -23,6 +24,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 public final class GroupApis implements AutoCloseable {
     private final CoordinatorElections elections;
     private final GroupLogs logs;
+    private final Loop loop;
 
     /**
      * Adds the group APIs, and starts to coordinate this proxy's share of the groups.
@@ -44,6 +46,7 @@ public final class GroupApis implements AutoCloseable {
                 catalog,
                 service.cursors(),
                 components.namespace().metrics());
+        this.loop = components.loop();
         this.logs = new GroupLogs(components, components.owned().self(), elections);
         MembershipHandlers members = new MembershipHandlers(catalog);
         apis.add(ApiKeys.FIND_COORDINATOR, 0, 4, new FindCoordinatorHandler(logs, brokers));
@@ -88,11 +91,12 @@ public final class GroupApis implements AutoCloseable {
     }
 
     private ApiHandler withCoordinator(Function<CoordinatorRequest, CompletableFuture<AbstractResponse>> handler) {
-        return new ConfirmingHandler(
+        ApiHandler confirming = new ConfirmingHandler(
                 elections,
                 request -> elections
                         .coordinator()
                         .thenCompose(coordinator -> handler.apply(new CoordinatorRequest(request, coordinator))));
+        return new LoadAwaitingHandler(loop, confirming);
     }
 
     /** Gives up this proxy's groups and stops the coordinator. Blocks until its threads have ended. */
