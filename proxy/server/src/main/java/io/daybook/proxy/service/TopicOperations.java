@@ -8,6 +8,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -110,6 +111,12 @@ public final class TopicOperations {
      * @param validateOnly whether to report failures without changing anything
      */
     public CompletableFuture<Void> grow(Caller caller, String name, int partitions, boolean validateOnly) {
+        return grow(caller, name, partitions, topic -> {}, validateOnly);
+    }
+
+    /** Adds partitions to a topic, unless {@code check} throws for its current state. */
+    public CompletableFuture<Void> grow(
+            Caller caller, String name, int partitions, Consumer<TopicInfo> check, boolean validateOnly) {
         return dispatcher.run(
                 caller,
                 Action.CREATE,
@@ -117,6 +124,7 @@ public final class TopicOperations {
                 cleanup -> topics().find(name).thenCompose(topic -> {
                     int count = topic.partitions().size();
                     Topics.checkGrowth(name, count, partitions);
+                    check.accept(topic);
                     return validateOnly
                             ? topics().checkVacant(name, count, partitions)
                             : topics().grow(name, topic.id(), partitions);

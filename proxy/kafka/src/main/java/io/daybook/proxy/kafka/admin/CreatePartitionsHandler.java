@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.admin;
 
+import io.daybook.namespace.TopicInfo;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.TopicCatalog;
@@ -16,14 +17,16 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreatePartitionsRequest;
 import org.apache.kafka.common.requests.CreatePartitionsResponse;
 
-/** Serves CreatePartitions. Replica assignments have no effect, because Daybook places partitions itself. */
+/** Serves CreatePartitions. Replica assignments are only validated, because Daybook places partitions itself. */
 final class CreatePartitionsHandler implements ApiHandler {
     private final TopicOperations topics;
     private final TopicCatalog catalog;
+    private final ReplicaAssignments assignments;
 
-    CreatePartitionsHandler(TopicOperations topics, TopicCatalog catalog) {
+    CreatePartitionsHandler(TopicOperations topics, TopicCatalog catalog, ReplicaAssignments assignments) {
         this.topics = topics;
         this.catalog = catalog;
+        this.assignments = assignments;
     }
 
     @Override
@@ -42,13 +45,18 @@ final class CreatePartitionsHandler implements ApiHandler {
     private CompletableFuture<CreatePartitionsTopicResult> grow(
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
         AdminErrors.checkExistingTopic(caller, Action.CREATE, topic.name());
-        if (topic.assignments() != null && !topic.assignments().isEmpty()) {
-            ReplicaAssignments.check(
-                    topic.assignments().stream().map(each -> each.brokerIds()).toList());
-        }
-        return topics.grow(caller, topic.name(), topic.count(), validateOnly)
+        return topics.grow(caller, topic.name(), topic.count(), found -> checkAssignments(topic, found), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(grown -> result(topic, ApiError.NONE));
+    }
+
+    private void checkAssignments(CreatePartitionsTopic request, TopicInfo topic) {
+        if (request.assignments() != null && !request.assignments().isEmpty()) {
+            assignments.checkGrowth(
+                    topic,
+                    request.count(),
+                    request.assignments().stream().map(each -> each.brokerIds()).toList());
+        }
     }
 
     private static CreatePartitionsTopicResult result(CreatePartitionsTopic topic, ApiError error) {

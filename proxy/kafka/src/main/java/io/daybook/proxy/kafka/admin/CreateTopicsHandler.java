@@ -36,12 +36,14 @@ final class CreateTopicsHandler implements ApiHandler {
 
     private final TopicOperations topics;
     private final TopicCatalog catalog;
+    private final ReplicaAssignments assignments;
     private final int defaultPartitions;
 
-    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog, int defaultPartitions) {
+    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog, ReplicaAssignments assignments, int defaultPartitions) {
         this.defaultPartitions = defaultPartitions;
         this.topics = topics;
         this.catalog = catalog;
+        this.assignments = assignments;
     }
 
     @Override
@@ -124,10 +126,10 @@ final class CreateTopicsHandler implements ApiHandler {
         }
     }
 
-    private static int replicationFactor(CreatableTopic topic) {
+    private int replicationFactor(CreatableTopic topic) {
         return topic.assignments().isEmpty()
                 ? Math.max(topic.replicationFactor(), 1)
-                : ReplicaAssignments.factor(topic.assignments().stream()
+                : assignments.factor(topic.assignments().stream()
                         .map(each -> each.brokerIds())
                         .toList());
     }
@@ -156,7 +158,7 @@ final class CreateTopicsHandler implements ApiHandler {
                         .thenApply(created -> result.setTopicId(Topic.idOf(created.id())));
     }
 
-    private static TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
+    private TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
         TopicConfig config = defaults.withReplicationFactor(replicationFactor(topic));
         try {
             for (CreatableTopicConfig each : topic.configs()) {

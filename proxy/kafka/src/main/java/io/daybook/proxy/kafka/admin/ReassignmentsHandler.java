@@ -30,10 +30,12 @@ import org.apache.kafka.common.requests.ApiError;
 final class ReassignmentsHandler implements ApiHandler {
     private final TopicOperations topics;
     private final TopicCatalog catalog;
+    private final ReplicaAssignments assignments;
 
-    ReassignmentsHandler(TopicOperations topics, TopicCatalog catalog) {
+    ReassignmentsHandler(TopicOperations topics, TopicCatalog catalog, ReplicaAssignments assignments) {
         this.topics = topics;
         this.catalog = catalog;
+        this.assignments = assignments;
     }
 
     @Override
@@ -66,7 +68,7 @@ final class ReassignmentsHandler implements ApiHandler {
                 .thenApply(changed -> result(topic, ApiError.NONE));
     }
 
-    private static int replicationFactor(List<ReassignablePartition> named, int partitions) {
+    private int replicationFactor(List<ReassignablePartition> named, int partitions) {
         if (named.stream().anyMatch(partition -> partition.replicas() == null)) {
             throw new NoReassignmentInProgressException(
                     "a reassignment completes immediately, and cannot be cancelled");
@@ -80,7 +82,7 @@ final class ReassignmentsHandler implements ApiHandler {
                     "a reassignment only sets the replication factor of a whole topic; name each of its %d partitions once"
                             .formatted(partitions));
         }
-        return ReplicaAssignments.factor(
+        return assignments.factor(
                 named.stream().map(ReassignablePartition::replicas).toList());
     }
 

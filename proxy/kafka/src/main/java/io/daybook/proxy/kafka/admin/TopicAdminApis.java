@@ -5,8 +5,10 @@ import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.service.TopicOperations;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.DescribeClientQuotasResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
@@ -20,7 +22,7 @@ public final class TopicAdminApis {
 
     /** Adds the handlers of a port that has the default settings and describes no broker. */
     public static void register(ApiRegistry apis, TopicOperations topics, TopicCatalog catalog) {
-        register(apis, topics, catalog, Node.noNode(), KafkaPortConfig.at(0), Map.of());
+        register(apis, topics, catalog, Node.noNode(), List::of, KafkaPortConfig.at(0), Map.of());
     }
 
     /**
@@ -30,6 +32,7 @@ public final class TopicAdminApis {
      * @param topics executes the requests
      * @param catalog is invalidated after each change, so that the client's next request sees the change
      * @param self this proxy
+     * @param brokers returns the brokers that a replica assignment may name
      * @param port the settings of the port
      * @param otherConfigs the broker configs of the port's other components
      */
@@ -38,6 +41,7 @@ public final class TopicAdminApis {
             TopicOperations topics,
             TopicCatalog catalog,
             Node self,
+            Supplier<List<Node>> brokers,
             KafkaPortConfig port,
             Map<String, Object> otherConfigs) {
         Map<String, Object> settings = new HashMap<>(otherConfigs);
@@ -48,14 +52,15 @@ public final class TopicAdminApis {
         settings.put("default.replication.factor", 1);
         settings.put("log.cleaner.enable", false);
         settings.put("delete.topic.enable", true);
-        apis.add(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopicsHandler(topics, catalog, port.defaultPartitions()));
+        ReplicaAssignments assignments = new ReplicaAssignments(brokers);
+        apis.add(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopicsHandler(topics, catalog, assignments, port.defaultPartitions()));
         apis.add(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopicsHandler(topics, catalog));
-        apis.add(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitionsHandler(topics, catalog));
+        apis.add(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitionsHandler(topics, catalog, assignments));
         apis.add(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigsHandler(topics, new BrokerConfigs(self, settings)));
         AlterConfigsHandler alter = new AlterConfigsHandler(topics, catalog);
         apis.add(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, alter);
         apis.add(ApiKeys.ALTER_CONFIGS, 0, 2, alter::replace);
-        apis.add(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0, new ReassignmentsHandler(topics, catalog));
+        apis.add(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0, new ReassignmentsHandler(topics, catalog, assignments));
         // A partition moves without copying data, so no reassignment is ever in progress.
         apis.add(
                 ApiKeys.LIST_PARTITION_REASSIGNMENTS,

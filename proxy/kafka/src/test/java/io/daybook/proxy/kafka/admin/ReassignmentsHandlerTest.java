@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.NoReassignmentInProgressException;
@@ -32,13 +34,18 @@ final class ReassignmentsHandlerTest {
                         .all()
                         .get();
 
-                reassign(admin, List.of(List.of(1, 2), List.of(2, 1)));
+                List<Integer> both = awaitBrokers(admin, 2);
+                assertThatThrownBy(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(3, List.of(both))))
+                                .all()::get)
+                        .hasCauseInstanceOf(InvalidReplicaAssignmentException.class);
+
+                reassignOnceKnown(admin, both);
                 awaitReplicas(admin, 2);
                 proxies.stop(second);
                 awaitReplicas(admin, 1);
                 proxies.start(KafkaProxies.CONFIG);
                 awaitReplicas(admin, 2);
-                reassign(admin, List.of(List.of(1), List.of(2)));
+                reassignOnceKnown(admin, awaitBrokers(admin, 2).subList(0, 1));
                 awaitReplicas(admin, 1);
             }
         }
@@ -49,8 +56,11 @@ final class ReassignmentsHandlerTest {
         try (Admin admin = KafkaProxies.shared().admin()) {
             admin.createTopics(List.of(new NewTopic(topic, 2, (short) 1))).all().get();
 
+            int id = awaitBrokers(admin, 1).get(0);
             for (List<List<Integer>> invalid : List.of(
-                    List.of(List.of(1)), List.of(List.of(1), List.of(1, 2)), List.of(List.of(1, 1), List.of(1, 2)))) {
+                    List.of(List.of(id)),
+                    List.of(List.of(id), List.of(id + 1)),
+                    List.of(List.of(id, id), List.of(id, id)))) {
                 assertThatThrownBy(() -> reassign(admin, invalid))
                         .hasCauseInstanceOf(InvalidReplicaAssignmentException.class);
             }
@@ -58,6 +68,21 @@ final class ReassignmentsHandlerTest {
                             .all()::get)
                     .hasCauseInstanceOf(NoReassignmentInProgressException.class);
         }
+    }
+
+    private static List<Integer> awaitBrokers(Admin admin, int count) {
+        return GroupClients.eventually()
+                .until(() -> admin.describeCluster().nodes().get(), nodes -> nodes.size() == count)
+                .stream()
+                .map(Node::id)
+                .toList();
+    }
+
+    /** The proxies learn of a new one at different times. */
+    private void reassignOnceKnown(Admin admin, List<Integer> ids) {
+        GroupClients.eventually()
+                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof InvalidReplicaAssignmentException)
+                .untilAsserted(() -> reassign(admin, List.of(ids, ids)));
     }
 
     private void reassign(Admin admin, List<List<Integer>> replicas) throws Exception {

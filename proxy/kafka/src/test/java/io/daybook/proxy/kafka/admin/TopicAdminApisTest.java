@@ -231,23 +231,47 @@ final class TopicAdminApisTest {
 
     @Test
     void takesTheNumberOfPartitionsFromReplicaAssignments() throws Exception {
-        create(new NewTopic(topic, Map.of(0, List.of(1), 1, List.of(2)))).get();
+        List<Integer> broker = List.of(brokerId());
+        create(new NewTopic(topic, Map.of(0, broker, 1, broker))).get();
         assertThat(describe().get().partitions()).hasSize(2);
 
-        ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(3, List.of(List.of(1)))))
-                .all()
-                .get();
-        assertThat(describe().get().partitions()).hasSize(3);
+        assign(3, List.of(broker)).get();
+        assign(4, List.of()).get();
+        assertThat(describe().get().partitions()).hasSize(4);
     }
 
     @Test
-    void rejectsAMalformedAssignmentOfNewPartitions() throws Exception {
+    void rejectsAssignmentsWithUnknownOrRepeatedBrokersOrUnevenLists() throws Exception {
+        int id = brokerId();
         create(1, Map.of()).get();
 
-        assertFails(
-                ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(2, List.of(List.of(1, 1, 1)))))
-                        .all(),
-                InvalidReplicaAssignmentException.class);
+        for (List<Integer> invalid : List.of(List.of(id + 1), List.of(id, id), List.<Integer>of())) {
+            assertFails(
+                    create(new NewTopic(topic + "-new", Map.of(0, List.of(id), 1, invalid))),
+                    InvalidReplicaAssignmentException.class);
+            assertFails(assign(3, List.of(List.of(id), invalid)), InvalidReplicaAssignmentException.class);
+        }
+    }
+
+    @Test
+    void requiresOneAssignmentForEachNewPartition() throws Exception {
+        List<Integer> broker = List.of(brokerId());
+        create(new NewTopic(topic, 1, (short) 3)).get();
+
+        assertFails(assign(3, List.of(broker)), InvalidReplicaAssignmentException.class);
+        assertFails(assign(2, List.of(broker, broker)), InvalidReplicaAssignmentException.class);
+        assertFails(assign(1, List.of(broker)), InvalidPartitionsException.class);
+        // The only proxy is the only listed replica, although the factor is 3.
+        assign(2, List.of(broker)).get();
+    }
+
+    private static int brokerId() throws Exception {
+        return ADMIN.describeCluster().controller().get().id();
+    }
+
+    private KafkaFuture<Void> assign(int partitions, List<List<Integer>> replicas) {
+        return ADMIN.createPartitions(Map.of(topic, NewPartitions.increaseTo(partitions, replicas)))
+                .all();
     }
 
     @Test
@@ -394,11 +418,7 @@ final class TopicAdminApisTest {
             assertThat(producer.send(small).get().timestamp()).isEqualTo(5);
 
             alter(OpType.SET, "max.message.bytes", "100000").get();
-            await().ignoreExceptions()
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> producer.send(new ProducerRecord<>(topic, "x".repeat(50_000)))
-                            .get()
-                            .hasOffset());
+            producer.send(new ProducerRecord<>(topic, "x".repeat(50_000))).get();
 
             alter(OpType.SET, "message.timestamp.type", "LogAppendTime").get();
             assertThat(producer.send(small).get().timestamp()).isGreaterThan(5);
