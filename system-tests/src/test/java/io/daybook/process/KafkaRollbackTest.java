@@ -81,6 +81,10 @@ final class KafkaRollbackTest {
                         .get();
             }
             append(1, 10);
+            Awaiting.until("a further segment starts with a snapshot of the producer", () -> {
+                append(1, 10);
+                return direct.describe(TOPIC).segments().size() > 1;
+            });
             Batch split = append(10, 600_000);
             append(1, 3_000_000);
             Batch beforeRollback = append(2, 10);
@@ -158,8 +162,8 @@ final class KafkaRollbackTest {
     private void verifyRecords() {
         List<TopicPartition> first = List.of(new TopicPartition(TOPIC, 0));
         try (var consumer = new KafkaConsumer<>(settings(), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            assertThat(consumer.endOffsets(first)).containsValue((long) values.size());
             consumer.assign(first);
+            assertThat(consumer.endOffsets(first)).containsValue((long) values.size());
             consumer.seekToBeginning(first);
             for (int offset = 0; offset < values.size(); ) {
                 var records = consumer.poll(Duration.ofMinutes(1));
