@@ -34,6 +34,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -381,13 +382,16 @@ public final class OwnedStreams implements AutoCloseable {
      * delayed or rejected by rate limits. The caller must limit their memory.
      *
      * @param pause is told during each call of {@link Appends#append} how long the client must pause, or zero
+     * @param exempt says during each such call whether the append does not count towards the rate limits
      */
-    public Appends openPacedSession(Target stream, Consumer<Duration> pause) {
+    public Appends openPacedSession(Target stream, Consumer<Duration> pause, BooleanSupplier exempt) {
         Appends ordered = newSession(stream, 0, true);
         return new Appends() {
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-                pause.accept(rates.charge(stream.name(), stream.caller(), Appends.bytes(records)));
+                if (!exempt.getAsBoolean()) {
+                    pause.accept(rates.charge(stream.name(), stream.caller(), Appends.bytes(records)));
+                }
                 return ordered.append(records, options);
             }
 

@@ -361,7 +361,9 @@ final class OwnershipTable {
     Promise<Void> rebalance(OwnedStream stream, String to) {
         return loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
                 .recover(StreamException.Deleted.class, deleted -> false)
-                .thenCompose(movable -> movable ? giveUp(stream, List.of(to)) : loop.completed(null));
+                .thenCompose(movable -> movable
+                        ? placement.move(stream.name, loop, () -> giveUp(stream, List.of(to)))
+                        : loop.completed(null));
     }
 
     /** Hands a stream over if it is in use, and otherwise only releases it. Completes when its writer has closed. */

@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the other proxies, and decides from their {@link ProxyRanking} which proxy should own which stream.
@@ -33,6 +35,7 @@ final class Placement {
     // The URLs of the other registered proxies.
     private volatile List<String> others = List.of();
     private final RegisteredProxies registered;
+    private volatile @Nullable MovePreparation preparation;
 
     /**
      * Creates the placement of one proxy.
@@ -90,6 +93,32 @@ final class Placement {
         all.add(self);
         List<String> sorted = ProxyRanking.sorted(stream, all);
         return sorted.subList(0, sorted.indexOf(self));
+    }
+
+    void prepareMovesWith(MovePreparation next) {
+        preparation = next;
+    }
+
+    /** Calls {@link MovePreparation#prepare}, if this proxy has a preparation. */
+    CompletableFuture<Void> prepareMove(@Nullable String stream, CompletableFuture<?> moved) {
+        MovePreparation current = preparation;
+        return current == null ? CompletableFuture.completedFuture(null) : current.prepare(stream, moved);
+    }
+
+    /**
+     * Runs a voluntary hand-over after its preparation.
+     *
+     * @param stream the name of the stream, or null for all streams
+     * @param caller the current loop, on which {@code handOver} runs
+     */
+    <T extends @Nullable Object> Promise<T> move(@Nullable String stream, Loop caller, Supplier<Promise<T>> handOver) {
+        if (preparation == null) {
+            return handOver.get();
+        }
+        CompletableFuture<Void> moved = new CompletableFuture<>();
+        return caller.<Void>adopt(prepareMove(stream, moved))
+                .thenCompose(prepared -> handOver.get())
+                .whenComplete((result, failure) -> moved.complete(null));
     }
 
     /**

@@ -14,6 +14,7 @@ import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -55,6 +56,8 @@ public final class StreamTransfers {
     // Confined to the main loop.
     private final List<Supplier<Promise<Void>>> drainParticipants = new ArrayList<>();
     private boolean drainRequested;
+    // Counts the calls of resume(), which also cancel a drain that is being prepared.
+    private long resumptions;
 
     /** A stream, and the table on whose loop it may be accessed. */
     private record Entry(OwnershipTable table, OwnedStream stream) {}
@@ -152,12 +155,12 @@ public final class StreamTransfers {
                         throw notOwned(name);
                     }
                     Entry entry = found.get(0);
-                    return Async.on(entry.table().loop(), () -> {
+                    return placement.move(name, loop, () -> Async.on(entry.table().loop(), () -> {
                         if (entry.stream().state != State.OWNED) {
                             throw notOwned(name);
                         }
                         return entry.table().handOver(entry.stream(), List.of(to));
-                    });
+                    }));
                 })
                 .thenAccept(acceptor -> {
                     if (acceptor.isEmpty()) {
@@ -173,18 +176,33 @@ public final class StreamTransfers {
      */
     public Promise<Void> drain() {
         return run(() -> {
-            drainRequested = true;
-            updateDraining();
-            Promise<Void> participants = notifyParticipants();
-            return placement
-                    .refresh()
-                    .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
-                            .map(stream -> new Entry(table, stream))
-                            .toList()))
-                    .thenCompose(owned -> Async.forEachWhile(
-                            loop, owned, parallelism(owned.size()), () -> draining, this::handOverIfOwned))
-                    .thenCompose(handedOver -> participants);
+            long before = resumptions;
+            return placement.move(null, loop, () -> resumptions == before ? handOverAll() : loop.completed(null));
         });
+    }
+
+    private Promise<Void> handOverAll() {
+        drainRequested = true;
+        updateDraining();
+        Promise<Void> participants = notifyParticipants();
+        return placement
+                .refresh()
+                .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
+                        .map(stream -> new Entry(table, stream))
+                        .toList()))
+                .thenCompose(owned -> Async.forEachWhile(
+                        loop, owned, parallelism(owned.size()), () -> draining, this::handOverIfOwned))
+                .thenCompose(handedOver -> participants);
+    }
+
+    /** Sets the work that precedes drains and other voluntary hand-overs. */
+    public void prepareMovesWith(MovePreparation preparation) {
+        placement.prepareMovesWith(preparation);
+    }
+
+    /** Prepares for a move of all streams that lasts until this proxy has stopped. Completes on any thread. */
+    public CompletableFuture<Void> prepareStop() {
+        return placement.prepareMove(null, new CompletableFuture<Void>());
     }
 
     /** Returns how many streams are moved at a time, of {@code count} in all. */
@@ -279,6 +297,7 @@ public final class StreamTransfers {
     public Promise<Void> resume() {
         return run(() -> {
             drainRequested = false;
+            resumptions++;
             updateDraining();
             return notifyParticipants();
         });

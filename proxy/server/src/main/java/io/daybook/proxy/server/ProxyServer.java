@@ -309,9 +309,17 @@ public final class ProxyServer implements AutoCloseable {
     /** Hands the streams to other proxies, ends the open requests, and closes the ports and the namespace. */
     @Override
     public void close() {
+        ProxyComponents active = serving;
+        if (active != null) {
+            // This precedes the change of health, so that other clients do not notice the wait.
+            active.owned()
+                    .transfers()
+                    .prepareStop()
+                    .completeOnTimeout(null, DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        }
         stopping = true;
         reportHealth();
-        ProxyComponents active = serving;
         if (active != null) {
             active.owned()
                     .transfers()

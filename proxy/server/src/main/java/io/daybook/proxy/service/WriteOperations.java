@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -79,8 +80,8 @@ public final class WriteOperations {
      *
      * @throws StreamException.Denied if the caller may not append to the stream
      */
-    public Appends openPacedSession(Caller caller, StreamRef stream, Consumer<Duration> pause) {
-        return checked(stream, owned.openPacedSession(authorizeSession(caller, stream, Optional.empty()), pause));
+    public Appends openPacedSession(Caller caller, StreamRef stream, Consumer<Duration> pause, BooleanSupplier exempt) {
+        return checked(stream, owned.openPacedSession(authorizeSession(caller, stream, Optional.empty()), pause, exempt));
     }
 
     private static Target authorizeSession(Caller caller, StreamRef stream, Optional<String> unreachable) {

@@ -15,6 +15,7 @@ public final class ConnectionState implements AutoCloseable {
     private final EventExecutor executor;
     private final Map<Class<?>, Attachment> attachments = new LinkedHashMap<>();
     private long throttledUntilNanos;
+    private boolean exempt;
 
     /** A part of the state. It is closed with the connection. */
     public interface Attachment {
@@ -38,6 +39,17 @@ public final class ConnectionState implements AutoCloseable {
         if (!delay.isZero() && delay.compareTo(throttleTime()) > 0) {
             throttledUntilNanos = executor.ticker().nanoTime() + delay.toNanos();
         }
+    }
+
+    /** Ends any pause, and exempts the remaining requests from the rate limits, so that they delay no other client. */
+    public void exempt() {
+        exempt = true;
+        throttledUntilNanos = executor.ticker().nanoTime();
+    }
+
+    /** Returns whether {@link #exempt} has been called. */
+    public boolean isExempt() {
+        return exempt;
     }
 
     /** Returns how much longer the connection is throttled, or zero. */

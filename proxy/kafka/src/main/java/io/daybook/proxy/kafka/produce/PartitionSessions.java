@@ -1,16 +1,15 @@
 package io.daybook.proxy.kafka.produce;
 
+import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.WriteOperations;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * The append sessions of one connection. All requests in flight for a partition share one session, which stores their
@@ -21,13 +20,12 @@ import java.util.function.Consumer;
  */
 final class PartitionSessions {
     private final WriteOperations writes;
-    private final Consumer<Duration> throttle;
+    private final ConnectionState connection;
     private final Map<StreamRef, Session> sessions = new LinkedHashMap<>();
 
-    /** @param throttle pauses the connection for as long as the rate limits require */
-    PartitionSessions(WriteOperations writes, Consumer<Duration> throttle) {
+    PartitionSessions(WriteOperations writes, ConnectionState connection) {
         this.writes = writes;
-        this.throttle = throttle;
+        this.connection = connection;
     }
 
     /**
@@ -38,7 +36,7 @@ final class PartitionSessions {
      */
     Session join(Caller caller, StreamRef stream) {
         Session session = sessions.computeIfAbsent(
-                stream, absent -> new Session(stream, writes.openPacedSession(caller, stream, throttle)));
+                stream, absent -> new Session(stream, writes.openPacedSession(caller, stream, connection::throttle, connection::isExempt)));
         if (session.stopped) {
             throw new StreamException.Throttled(
                     "an earlier batch for stream %s has failed or is overdue; retry".formatted(stream.name()));

@@ -141,6 +141,19 @@ final class PendingProduce {
      */
     @Nullable
     CompletableFuture<?> startAppends(PartitionSessions sessions) {
+        try {
+            return startBatches(sessions);
+        } catch (RuntimeException | Error failure) {
+            // The caller can be the callback of a future, where even an OutOfMemoryError would leave no trace.
+            response.completeExceptionally(failure);
+            unstarted.forEach(batch -> batch.charge().close());
+            joined.forEach(Session::stop);
+            awaitAppends();
+            return null;
+        }
+    }
+
+    private @Nullable CompletableFuture<?> startBatches(PartitionSessions sessions) {
         lookups.forEach(this::queueBatches);
         lookups.clear();
         bytesInTurn = 0;
@@ -173,11 +186,20 @@ final class PendingProduce {
 
     private void awaitAppends() {
         if (!appends.isEmpty() && produce.acks() != 0 && produce.timeout() > 0) {
-            timeout = executor.schedule(this::respond, produce.timeout(), TimeUnit.MILLISECONDS);
+            timeout = executor.schedule(() -> runOrFail(this::respond), produce.timeout(), TimeUnit.MILLISECONDS);
         }
         CompletableFuture.allOf(appends.stream().map(Append::stored).toArray(CompletableFuture<?>[]::new))
                 .whenComplete((stored, failure) -> orphaned.close())
-                .whenCompleteAsync((stored, failure) -> finish(), executor);
+                .whenCompleteAsync((stored, failure) -> runOrFail(this::finish), executor);
+    }
+
+    /** Runs a callback. If it fails, so does the response, which logs the cause and closes the connection. */
+    private void runOrFail(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RuntimeException | Error failure) {
+            response.completeExceptionally(failure);
+        }
     }
 
     private void queueBatches(TopicLookup lookup) {

@@ -45,7 +45,7 @@ final class ProduceHandler implements ApiHandler {
 
         Pipeline(ConnectionState connection) {
             this.connection = connection;
-            this.sessions = new PartitionSessions(service.writes(), connection::throttle);
+            this.sessions = new PartitionSessions(service.writes(), connection);
         }
 
         void add(Waiting request) {

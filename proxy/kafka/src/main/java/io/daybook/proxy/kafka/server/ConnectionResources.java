@@ -17,6 +17,7 @@ record ConnectionResources(
         SecurityProtocol protocol,
         UnauthenticatedLimit unauthenticated,
         ProxyMemory memory,
+        UnacknowledgedProducers unacknowledged,
         DisconnectLog log) {
 
     boolean acceptsTokens() {

@@ -17,6 +17,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetSocketAddress;
@@ -54,7 +55,8 @@ import org.jspecify.annotations.Nullable;
  * not run into the client's timeout.
  *
  * <p>A connection is {@code OPEN}, then possibly {@code FINISHING}, in which it discards its input and sends the
- * remaining responses, and then {@code CLOSED}.
+ * remaining responses, and then {@code CLOSED}. An open connection can be dismissed; see {@link
+ * UnacknowledgedProducers}. It then completes the requests in flight, ends its output, and serves only acks=0.
  *
  * <p>Thread safety: confined to the channel's event loop.
  */
@@ -73,6 +75,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     /** The parts of a split request have only one batch each, so more of them may be in flight than of requests. */
     private static final int PARTS_IN_FLIGHT_MAX = 64;
 
+    /** How long a dismissed connection waits for more input. Some clients notice the dismissal only when they read. */
+    private static final Duration QUIET_TIME = Duration.ofSeconds(1);
+
     private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(10);
     private static final ListenerName LISTENER = new ListenerName("kafka");
 
@@ -86,6 +91,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             Frame frame,
             RequestHeader header,
             boolean bareToken,
+            boolean withoutAcks,
             long startNanos,
             CompletableFuture<? extends @Nullable AbstractResponse> response) {}
 
@@ -98,6 +104,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private final MergedProduceResponse merged;
     private final ConnectionAccess access;
     private final ConnectionState state;
+    private final UnacknowledgedProducers.Source source;
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
     private final AtomicBoolean advanceScheduled = new AtomicBoolean();
 
@@ -107,6 +114,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private long bytesInFlight;
     private boolean inputEnded;
     private boolean leftWhileThrottled;
+    private boolean dismissed;
+    private boolean outputEnded;
     private boolean closeQueued;
     private boolean countedAsUnauthenticated;
     private @Nullable Future<?> timer;
@@ -142,6 +151,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 this::finish,
                 this::abort);
         this.state = new ConnectionState(channel.eventLoop());
+        this.source = resources
+                .unacknowledged()
+                .newSource(client.getAddress(), () -> channel.eventLoop().execute(this::dismiss));
     }
 
     @Override
@@ -212,16 +224,55 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         if (advanceScheduled.compareAndSet(false, true)) {
             channel.eventLoop().execute(() -> {
                 advanceScheduled.set(false);
-                advance();
-                sender.flush();
+                try {
+                    advance();
+                    sender.flush();
+                } catch (RuntimeException | Error failure) {
+                    // The event loop would only log it, and the client would keep waiting for its response.
+                    abort(failure);
+                }
             });
         }
+    }
+
+    private void dismiss() {
+        if (phase != Phase.OPEN || dismissed) {
+            return;
+        }
+        dismissed = true;
+        phaseStartNanos = now();
+        lastRequestNanos = phaseStartNanos;
+        state.exempt();
+        if (!inFlight.isEmpty() && !isPipelined(inFlight.getFirst())) {
+            cancelInFlight();
+        }
+        scheduleAdvance();
+    }
+
+    /** Ends the output of a dismissed connection between two requests. Returns whether that awaits responses. */
+    private boolean endOutputIfDismissed() {
+        if (!dismissed || outputEnded || partsFollow) {
+            return false;
+        }
+        outputEnded = inFlight.isEmpty();
+        if (outputEnded && channel instanceof DuplexChannel socket) {
+            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> socket.shutdownOutput());
+        }
+        return !outputEnded;
+    }
+
+    /** A response to a client that has left would reset the connection, and drop its remaining records with acks=0. */
+    private boolean isMuted() {
+        return outputEnded || (leftWhileThrottled && source.isUnacknowledged());
     }
 
     private void advance() {
         do {
             sendCompleted();
         } while (phase == Phase.OPEN && startNext());
+        if (phase == Phase.OPEN && frames.awaitsMemory() && access.isAuthenticated()) {
+            source.onMemoryWait();
+        }
         if (access.isAuthenticated()) {
             stopCountingAsUnauthenticated();
         }
@@ -246,7 +297,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** Starts the next request, and returns whether there was one that could start. */
     private boolean startNext() {
-        if (isPipelineFull() || !channel.isWritable() || pauseIfThrottled()) {
+        if (endOutputIfDismissed() || isPipelineFull() || !(outputEnded || channel.isWritable()) || pauseIfThrottled()) {
             return false;
         }
         boolean bareToken = access.awaitsBareToken();
@@ -266,13 +317,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             partsFollow = frames.isSplitting();
             ParsedRequest request =
                     bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
+            ProduceRequest produce = request.body() instanceof ProduceRequest body ? body : null;
+            if (!source.admit(request.header().clientId(), access.isAuthenticated() ? produce : null)) {
+                finish(null);
+                return false;
+            }
             Part part = frame.part();
             String refusal = part == null ? null : part.refusal();
             CompletableFuture<? extends @Nullable AbstractResponse> response =
                     refusal == null ? dispatch(request) : refuseBatch(request, refusal);
             next = null;
             bytesInFlight += frame.bytes().capacity();
-            inFlight.add(new InFlight(frame, request.header(), bareToken, requestStartNanos, response));
+            boolean withoutAcks = produce != null && produce.acks() == 0;
+            inFlight.add(new InFlight(frame, request.header(), bareToken, withoutAcks, requestStartNanos, response));
             if (!response.isDone()) {
                 response.whenComplete((value, failure) -> scheduleAdvance());
             }
@@ -319,6 +376,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     private CompletableFuture<? extends @Nullable AbstractResponse> dispatch(ParsedRequest request) {
         AbstractRequest body = request.body();
+        if (isMuted() && !(body instanceof ProduceRequest sent && sent.acks() == 0)) {
+            // The client repeats this request on another connection.
+            return CompletableFuture.<@Nullable AbstractResponse>completedFuture(null);
+        }
         if (body instanceof ApiVersionsRequest versions) {
             return CompletableFuture.completedFuture(resources.apis().respond(versions));
         }
@@ -366,13 +427,18 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                     if (response instanceof SaslAuthenticateResponse verified && verified.error() == Errors.NONE) {
                         sender.writeEmptyFrame();
                     }
-                } else if (response != null) {
+                } else if (response != null && !isMuted()) {
                     sender.write(request.header(), response);
                 }
             } catch (RuntimeException failure) {
-                // The client would take the next response for the missing one.
-                cancelInFlight();
-                finish(failure);
+                if (isMuted() || (dismissed && request.withoutAcks())) {
+                    // The connection is about to end anyway, and must still store its other records.
+                    resources.log().report(failure, client, access.principal());
+                } else {
+                    // The client would take the next response for the missing one.
+                    cancelInFlight();
+                    finish(failure);
+                }
             }
         }
     }
@@ -411,6 +477,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         if (phase == Phase.FINISHING) {
             if (now - phaseStartNanos >= FINISH_TIMEOUT.toNanos()) {
                 channel.close();
+            }
+        } else if (dismissed) {
+            boolean quiet = isIdle() && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
+            if (quiet || now - phaseStartNanos >= UnacknowledgedProducers.TIMEOUT.toNanos()) {
+                finish(null);
             }
         } else if (!access.isAuthenticated() && now - phaseStartNanos >= AUTHENTICATION_TIMEOUT.toNanos()) {
             abort(timeout("authenticate", AUTHENTICATION_TIMEOUT));
@@ -480,6 +551,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         access.close();
         cancelInFlight();
         state.close();
+        source.close();
     }
 
     private void stopCountingAsUnauthenticated() {

@@ -98,6 +98,8 @@ public final class KafkaServer implements KafkaPort {
     public void serve(StreamService service, ProxyComponents components) {
         ApiRegistry registry = new ApiRegistry();
         KafkaApis apis = new KafkaApis(registry, config, address, service, components);
+        UnacknowledgedProducers unacknowledged = new UnacknowledgedProducers(components.loop());
+        components.owned().transfers().prepareMovesWith(unacknowledged);
         serving = new Serving(
                 apis,
                 new ConnectionResources(
@@ -106,6 +108,7 @@ public final class KafkaServer implements KafkaPort {
                         protocol(),
                         new UnauthenticatedLimit(),
                         shared.memory(),
+                        unacknowledged,
                         new DisconnectLog()),
                 new MetricsByLoop<>(
                         () -> new KafkaPortMetrics(components.namespace().metrics())));

@@ -50,13 +50,15 @@ final class MergedProduceResponse implements AutoCloseable {
         if (!part.isLast()) {
             return null;
         }
-        if (firstFailure != null) {
-            throw firstFailure;
-        }
+        CompletionException failure = firstFailure;
+        firstFailure = null;
         ProduceResponse whole = new ProduceResponse(results);
         results = new ProduceResponseData();
         unchargedBytes = 0;
         memory.release();
+        if (failure != null) {
+            throw failure;
+        }
         return part.data().acks() == 0 ? null : whole;
     }
 

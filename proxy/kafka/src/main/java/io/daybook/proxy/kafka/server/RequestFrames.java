@@ -110,6 +110,11 @@ final class RequestFrames implements AutoCloseable {
         return isWithinRequest() && unread.isEmpty();
     }
 
+    /** Returns whether the current frame waits for memory. */
+    boolean awaitsMemory() {
+        return awaited != null || retry != null;
+    }
+
     /** Returns whether {@link #poll} has consumed some, but not all, of a request. */
     boolean isWithinRequest() {
         return sizeFieldBytes > 0;
@@ -129,7 +134,7 @@ final class RequestFrames implements AutoCloseable {
      */
     @Nullable
     Frame poll(int sizeMax, boolean alone, boolean bareToken) {
-        while (awaited == null && retry == null) {
+        while (!awaitsMemory()) {
             // The last part of a split request may need no further input.
             ByteBuf input = unread.isEmpty() ? Unpooled.EMPTY_BUFFER : unread.getFirst();
             if (splitter != null && part == null) {

@@ -39,12 +39,17 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
     final Metrics metrics = new Metrics();
     final MemoryBudget requests = new MemoryBudget("requests", BUDGET_BYTES, this);
     final MemoryBudget responses = new MemoryBudget("responses", BUDGET_BYTES, this);
+    final UnacknowledgedProducers unacknowledged;
 
     private final List<EmbeddedChannel> channels = new ArrayList<>();
     private final ConnectionResources resources;
     private long nanos;
 
     EmbeddedConnections(Authenticator authenticator) {
+        EmbeddedChannel mainLoop = new EmbeddedChannel();
+        mainLoop.freezeTime();
+        channels.add(mainLoop);
+        unacknowledged = new UnacknowledgedProducers(new ChannelLoop(mainLoop, this));
         ApiRegistry registry = new ApiRegistry();
         for (ApiKeys key : List.of(ApiKeys.PRODUCE, ApiKeys.METADATA)) {
             registry.add(key, 0, key == ApiKeys.PRODUCE ? 13 : 9, request -> {
@@ -59,13 +64,14 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
                 authenticator.isEnabled() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.PLAINTEXT,
                 new UnauthenticatedLimit(this),
                 new ProxyMemory(responses, requests, new MemoryBudget("readers", 0, this), DataSize.bytes(0)),
+                unacknowledged,
                 new DisconnectLog(log::add));
     }
 
     EmbeddedChannel connect() {
         EmbeddedChannel channel = new EmbeddedChannel();
         channel.freezeTime();
-        InetSocketAddress client = new InetSocketAddress(InetAddress.getLoopbackAddress(), channels.size() + 1);
+        InetSocketAddress client = new InetSocketAddress(InetAddress.getLoopbackAddress(), channels.size());
         channel.pipeline()
                 .addLast(new KafkaConnection(
                         channel, client, new ChannelLoop(channel, this), resources, new KafkaPortMetrics(metrics)))

@@ -25,11 +25,13 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
@@ -394,6 +396,75 @@ final class KafkaConnectionTest {
         assertThat(correlationIds()).containsExactly(1);
         assertThat(port.calls).hasSize(1);
         assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void closesTheConnectionIfAResponseCannotBeEncoded() {
+        send(channel, metadata(1));
+        MetadataResponseData huge = new MetadataResponseData() {
+            @Override
+            public int size(ObjectSerializationCache cache, short version) {
+                throw new OutOfMemoryError("planted");
+            }
+        };
+        port.calls.get(0).response().complete(new MetadataResponse(huge, (short) 9));
+        port.runTasks();
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void sendsNothingToAThrottledProducerWithoutAcksThatHasLeft() {
+        send(channel, produce(1, NO_RECORDS));
+        port.calls.get(0).request().connection().throttle(SECOND);
+        port.calls.get(0).response().complete(null);
+        send(channel, frame(ApiKeys.API_VERSIONS.id, 0, ints()));
+        send(channel, produce(2, NO_RECORDS));
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        port.pass(SECOND);
+
+        assertThat(port.calls).hasSize(2);
+        assertThat(correlationIds()).isEmpty();
+    }
+
+    @Test
+    void delaysOnlyTheMovesOfItsTopicsAndForALimitedTime() {
+        EmbeddedChannel other = port.connect();
+        send(channel, produce(1, NO_RECORDS));
+        send(other, metadata(1));
+        CompletableFuture<Void> moved = new CompletableFuture<>();
+        CompletableFuture<Void> unrelated = port.unacknowledged.prepare("u/1", moved);
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare("t/1", moved);
+        port.pass(UnacknowledgedProducers.TIMEOUT.minus(SECOND));
+        assertThat(unrelated).isDone();
+        assertThat(prepared).isNotDone();
+        port.pass(SECOND);
+        assertThat(prepared).isDone();
+        assertThat(other.isOpen()).isTrue();
+
+        moved.complete(null);
+        port.pass(Duration.ofMinutes(1));
+        send(port.connect(), metadata(1));
+        assertThat(port.calls).hasSize(2);
+        port.pass(UnacknowledgedProducers.REFRESH_TIME);
+        send(port.connect(), metadata(1));
+        assertThat(port.calls).hasSize(3);
+    }
+
+    @Test
+    void delaysAMoveForAFirstRequestThatWaitsForMemory() {
+        occupySpareMemory();
+        CompletableFuture<Void> prepared;
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES);
+            send(channel, produce(1, new byte[50_000]));
+            prepared = port.unacknowledged.prepare(null, new CompletableFuture<Void>());
+            port.pass(SECOND);
+        }
+        port.pass(SECOND);
+        assertThat(prepared).isNotDone();
+        respond(0);
+        port.pass(SECOND.multipliedBy(2));
+        assertThat(prepared).isDone();
     }
 
     @Test
