@@ -21,7 +21,7 @@ final class BrokerPair {
     private static final int REPORTED_PER_STEP = 60;
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(3);
     // Kafka also gives these errors while it creates or loads the storage of a group, at first use and after a start.
-    private static final String COORDINATOR_LOADING = ".* after COORDINATOR_(NOT_AVAILABLE|LOAD_IN_PROGRESS)";
+    private static final String COORDINATOR_LOADING = ".* after COORDINATOR_(NOT_AVAILABLE|LOAD_IN_PROGRESS).*";
 
     /** One step. It runs concurrently for both brokers, so it draws no random numbers and changes no shared state. */
     @FunctionalInterface

@@ -19,6 +19,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
@@ -36,7 +37,7 @@ final class ComparedBroker implements AutoCloseable {
             Errors.COORDINATOR_LOAD_IN_PROGRESS);
 
     private static final long SLOW_READ_NANOS = 100_000_000;
-    private static final long SLOW_STORAGE_NANOS = 2_000_000_000;
+    private static final long SLOW_STORAGE_NANOS = 250_000_000;
     private static final Uuid UNKNOWN_TOPIC = new Uuid(7, 7);
 
     private final String address;
@@ -115,6 +116,9 @@ final class ComparedBroker implements AutoCloseable {
 
     /** Returns whether a response has a transient error, and records that error for {@link #retries}. */
     boolean needsRetry(AbstractResponse response) {
+        if (response instanceof FetchResponse fetch && hasUnknownOffsets(fetch)) {
+            return needsRetry("FETCH with unknown offsets", Errors.KAFKA_STORAGE_ERROR);
+        }
         return response.errorCounts().keySet().stream()
                 .anyMatch(error -> needsRetry(response.apiKey().name(), error));
     }
@@ -127,6 +131,13 @@ final class ComparedBroker implements AutoCloseable {
         retries.add("retry of %s after %s%s"
                 .formatted(subject, error, longestCallNanos >= SLOW_STORAGE_NANOS ? " with slow storage" : ""));
         return true;
+    }
+
+    /** Returns whether a partition is unavailable without an error code, as Daybook reports it to older clients. */
+    private static boolean hasUnknownOffsets(FetchResponse response) {
+        return response.data().responses().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(result -> result.errorCode() == 0 && result.highWatermark() < 0);
     }
 
     void startStep() {

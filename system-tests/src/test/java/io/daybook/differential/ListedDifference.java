@@ -41,8 +41,8 @@ public enum ListedDifference {
     SLOW_READ("can leave a slow partition", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
     /** {@link FetchSteps} pauses before each fetch, so no observation is exempt. */
     NEWEST_RECORDS("the newest records to a later fetch", ""),
-    SLOW_STORAGE("**Slow storage** causes retriable errors", "retry of .* with slow storage"),
-    UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS"),
+    SLOW_STORAGE("**Slow storage** causes retriable errors", "retry of (FETCH|LIST_OFFSETS|.* NOT_COORDINATOR).* with slow storage"),
+    UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS.*"),
     /** {@link OffsetSteps} does not request it after a deletion. */
     LARGEST_TIMESTAMP("the largest excludes deleted records", ""),
     /** {@link TopicSteps} waits for a size. */
