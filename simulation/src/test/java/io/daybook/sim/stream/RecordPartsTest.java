@@ -16,6 +16,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordParts;
+import io.daybook.stream.record.RecordParts.Standing;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,7 @@ class RecordPartsTest {
             parts.add(EncodedRecords.encode(RECORDS.subList(i, Math.min(COUNT, i + partSize)), Codec.NONE));
         }
         return writer.append(
-                new RecordParts(parts, mayStart),
+                new RecordParts(parts, new Standing(mayStart, false)),
                 AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
     }
 
@@ -93,6 +94,59 @@ class RecordPartsTest {
                 .isEqualTo(RECORDS);
     }
 
+    private static CompletableFuture<AppendResult> appendWhole(StreamWriter writer, int first, int count) {
+        return writer.append(
+                new RecordParts(List.of(EncodedRecords.encode(RECORDS.subList(first, first + count), Codec.NONE)), Standing.NONE),
+                AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
+    }
+
+    private void assertOutOfOrder(CompletableFuture<AppendResult> append) {
+        assertThatThrownBy(() -> world.await(append)).isInstanceOf(StreamException.SequenceGap.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void storesOnlyTheRestAfterBatchSizeIsRaised(boolean fromSnapshot) {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        append(first, 0, 2, false);
+        world.sim.runUntil(() -> first.committedTail() > 0, Duration.ofMinutes(1));
+        world.sim.node("b").kill();
+        world.await(namespace.configure("s", config -> StreamConfig.DEFAULT));
+        if (fromSnapshot) {
+            world.await(takeOver().append(OTHER));
+        }
+        StreamWriter next = takeOver();
+        assertThat(world.await(next.append(OTHER)).firstOffset()).isBetween(1L, COUNT - 1L);
+
+        assertOutOfOrder(appendWhole(next, 0, 1));
+        assertThat(world.await(append(next, 0, COUNT, false)).firstOffset()).isZero();
+        assertThat(world.await(append(takeOver(), 0, COUNT, false)).firstOffset()).isZero();
+        assertThat(world.readAll(namespace, "s"))
+                .extracting(record -> LogRecord.of(record.text()))
+                .filteredOn(record -> !record.equals(OTHER))
+                .isEqualTo(RECORDS);
+    }
+
+    @Test
+    void keepsBoundariesOfMergedAppendsAcrossTakeovers() {
+        StreamWriter first = takeOver();
+        for (int i = 0; i < 7; i++) {
+            appendWhole(first, 2 * i, 2);
+        }
+        world.await(first.flush());
+
+        // The first new owner replays the batches, and the second loads a snapshot.
+        for (int owner = 0; owner < 2; owner++) {
+            StreamWriter next = takeOver();
+            assertOutOfOrder(appendWhole(next, 2, 2));
+            assertOutOfOrder(appendWhole(next, 12, 1));
+            assertOutOfOrder(appendWhole(next, 10, 4));
+            for (int i = 4; i < 14; i += 2) {
+                assertThat(world.await(appendWhole(next, i, 2)).firstOffset()).isEqualTo(i);
+            }
+        }
+    }
+
     @Test
     void recognizesFivePipelinedAppendsAfterTakeover() {
         StreamWriter first = world.await(world.process("b").openWriter("s"));
@@ -127,7 +181,7 @@ class RecordPartsTest {
 
         assertThatThrownBy(() -> world.await(append(next, 0, 30, true)))
                 .isInstanceOf(StreamException.SequenceGap.class);
-        assertThat(world.await(append(next, COUNT, 30, true))).isEqualTo(new AppendResult(-1, -1, 0, true));
+        assertOutOfOrder(append(next, COUNT, 30, true));
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.util.AbstractList;
 import java.util.List;
@@ -131,6 +132,28 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
     }
 
+    /** Returns the records from index {@code first} on, without decoding them. They must have no transaction ids. */
+    public EncodedRecords from(int first) {
+        Check.state(!body.hasTxids() && first < size(), "cannot skip %s encoded records", first);
+        ByteBuf plain = plainBytes(body);
+        try {
+            RecordCursor cursor = RecordCursor.of(body, plain.nioBuffer().slice());
+            RecordSummary rest = new RecordSummary();
+            int start = 0;
+            for (int index = 0; cursor.next(); index++) {
+                if (index < first) {
+                    start = cursor.valueIndex() + Math.max(0, cursor.valueLength());
+                } else {
+                    rest.add(cursor.contentBytes(), cursor.eventTime(), cursor.hasNullableHeaderValues());
+                }
+            }
+            byte[] bytes = ByteBufUtil.getBytes(plain, start, body.plainLength() - start);
+            return new EncodedRecords(RecordEncoder.body(bytes, bytes.length, size() - first, body.codec()), rest);
+        } finally {
+            plain.release();
+        }
+    }
+
     /** Returns the body as it was received, which is also its stored form. */
     public EncodedBody body() {
         return body;
@@ -170,14 +193,19 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
      */
     public RecordBatch batch(
             long baseOffset, @Nullable ProducerSequence producer, BatchStamp stamp, ByteBufAllocator allocator) {
-        return batch(baseOffset, producer, List.of(), stamp, allocator);
+        return batch(baseOffset, producer, List.of(), FrameEnd.APPEND, stamp, allocator);
     }
 
-    /** Returns a batch of several appends; see {@link OpenBatch#beginAppends}. */
+    /**
+     * Returns a batch of several appends (see {@link OpenBatch#beginAppends}), or of a part of one.
+     *
+     * @param end applies if the producer numbers its records
+     */
     public RecordBatch batch(
             long baseOffset,
             @Nullable ProducerSequence producer,
             List<Integer> appendSizes,
+            FrameEnd end,
             BatchStamp stamp,
             ByteBufAllocator allocator) {
         List<ProducerFrame> frames = List.of();
@@ -185,7 +213,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         if (producer != null && appendSizes.isEmpty()) {
             frames = List.of(
                     new ProducerFrame(producer.producer(), producer.epoch(), producer.sequence(), 0, body.count()));
-            producerFlags = ProducerFrames.flagsOf(producer);
+            producerFlags = ProducerFrames.flagsOf(producer) | (producer.perRecord() ? end.flag : 0);
         } else if (producer != null) {
             ProducerFrames combined = new ProducerFrames();
             combined.addAll(producer, 0, appendSizes);

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the producer frames of a batch that is being filled. Consecutive single-record appends of one producer share a
  * frame, provided that every idempotent append in the batch has a single record. A batch's flags apply to all its
- * frames, so appends that number their records never share a batch with other idempotent appends. Not thread-safe.
+ * frames, so appends that number their records never share a batch with other idempotent appends. Each of them
+ * has its own frame. Not thread-safe.
  */
 final class ProducerFrames {
     private final List<Run> runs = new ArrayList<>(1);
@@ -92,7 +93,7 @@ final class ProducerFrames {
         boolean oneSequencePerRecord = perRecord || records == 1;
         sharesFrames &= oneSequencePerRecord;
         Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
-        if (last != null && oneSequencePerRecord && last.isContinuedBy(request, firstRecord)) {
+        if (last != null && !perRecord && oneSequencePerRecord && last.isContinuedBy(request, firstRecord)) {
             last.records += records;
         } else {
             runs.add(new Run(request, firstRecord, records));
@@ -103,7 +104,7 @@ final class ProducerFrames {
     int flags() {
         return RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
                 | (sharesFrames ? RecordFormat.FLAG_SINGLES : 0)
-                | (perRecord ? RecordFormat.FLAG_PER_RECORD : 0);
+                | (perRecord ? RecordFormat.FLAG_PER_RECORD | FrameEnd.APPEND.flag : 0);
     }
 
     List<ProducerFrame> frames() {

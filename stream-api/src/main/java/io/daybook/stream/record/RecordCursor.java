@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  * has an index and a length, with which {@link #copy} reads it. A length of -1 stands for null. Not thread-safe.
  */
 public final class RecordCursor {
+    // Shared, because an empty field or header takes far less space in a batch than an object does on the heap.
+    private static final byte[] NO_BYTES = {};
+    private static final RecordHeader EMPTY_HEADER = new RecordHeader(NO_BYTES, NO_BYTES);
+    private static final RecordHeader NULL_HEADER = RecordHeader.withoutValue(NO_BYTES);
+
     // Null for the body of an append request, which has no batch yet.
     private final @Nullable BatchHeader header;
     private final ByteBuffer bytes;
@@ -224,6 +229,10 @@ public final class RecordCursor {
         List<RecordHeader> headers = new ArrayList<>(headerCount);
         rewindHeaders();
         while (nextHeader()) {
+            if (headerNameLength == 0 && headerValueLength <= 0) {
+                headers.add(headerValueLength < 0 ? NULL_HEADER : EMPTY_HEADER);
+                continue;
+            }
             byte[] name = field(headerNameIndex, headerNameLength);
             headers.add(
                     headerValueLength < 0
@@ -234,7 +243,7 @@ public final class RecordCursor {
     }
 
     private byte[] field(int fieldIndex, int length) {
-        byte[] field = new byte[length];
+        byte[] field = length == 0 ? NO_BYTES : new byte[length];
         copy(fieldIndex, length, field, 0);
         return field;
     }

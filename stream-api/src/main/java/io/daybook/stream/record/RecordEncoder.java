@@ -25,6 +25,7 @@ public final class RecordEncoder {
 
     private final ByteBuf bytes;
     private final RecordSummary summary = new RecordSummary();
+    private final HeaderFields headerFields = new HeaderFields();
     private int count;
     private boolean finished;
 
@@ -47,20 +48,17 @@ public final class RecordEncoder {
      * @throws StreamException.Invalid if the event time is below {@link LogRecord#NO_EVENT_TIME}
      * @throws StreamException.TooLarge if the records would exceed {@link RecordFormat#BODY_BYTES_MAX}
      */
-    public void add(long eventTime, @Nullable ByteBuffer key, List<RecordHeader> headers, @Nullable ByteBuffer value) {
+    public void add(long eventTime, @Nullable ByteBuffer key, HeaderSource headers, @Nullable ByteBuffer value) {
         Check.state(!finished, "a record was added to a finished encoder");
         if (eventTime < LogRecord.NO_EVENT_TIME) {
             throw new StreamException.Invalid("record %d has the negative event time %d".formatted(count, eventTime));
         }
-        int attrs = attributes(eventTime, key != null, headers, value != null);
+        headerFields.measure(headers);
+        int attrs = attributes(eventTime, key != null, List.of(), value != null) | headerFields.attributes();
         int keyLength = key == null ? 0 : key.remaining();
         int valueLength = value == null ? 0 : value.remaining();
-        long size = recordSize(attrs, NO_TXID_DELTA, eventTime, keyLength, headers, valueLength);
-        long content = (long) keyLength + valueLength;
-        for (int i = 0; i < headers.size(); i++) {
-            RecordHeader header = headers.get(i);
-            content += header.name().length + (long) header.value().length;
-        }
+        long size = recordSize(attrs, NO_TXID_DELTA, eventTime, keyLength, valueLength) + headerFields.encodedBytes();
+        long content = headerFields.contentBytes() + keyLength + valueLength;
         if (size() + Uvarint.size(size) + Math.max(size, content) > RecordFormat.BODY_BYTES_MAX) {
             throw new StreamException.TooLarge(
                     "the records are over the limit of %d bytes for one batch; append fewer records at a time"
@@ -68,17 +66,18 @@ public final class RecordEncoder {
         }
         writePrefix(bytes, size, attrs, NO_TXID_DELTA, eventTime, keyLength);
         if (key != null) {
-            copy(key);
+            copy(key, bytes);
         }
-        writeHeaders(bytes, attrs, headers);
+        headerFields.writeMeasured(bytes, headers);
         if (value != null) {
-            copy(value);
+            copy(value, bytes);
         }
         summary.add(content, eventTime, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
         count++;
     }
 
-    private void copy(ByteBuffer from) {
+    /** Appends the remaining bytes of {@code from} to an unpooled heap buffer. */
+    static void copy(ByteBuffer from, ByteBuf bytes) {
         int length = from.remaining();
         int at = bytes.ensureWritable(length).writerIndex();
         from.get(from.position(), bytes.array(), at, length);
@@ -102,15 +101,18 @@ public final class RecordEncoder {
             throw new StreamException.Invalid("an append needs at least one record");
         }
         finished = true;
-        int length = size();
+        return new EncodedRecords(body(bytes.array(), size(), count, codec), summary);
+    }
+
+    /** Returns a body with a copy of the first {@code length} bytes of {@code plain}; see {@link #finish}. */
+    static EncodedBody body(byte[] plain, int length, int count, Codec codec) {
         byte[] compressed = codec == Codec.NONE || length < EncodedRecords.STORED_UNCHANGED_BYTES_MIN
                 ? null
-                : Compression.compress(codec, bytes.array(), length);
-        byte[] stored = compressed == null ? Arrays.copyOf(bytes.array(), length) : compressed;
+                : Compression.compress(codec, plain, length);
+        byte[] stored = compressed == null ? Arrays.copyOf(plain, length) : compressed;
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(stored), 0, stored.length);
         Codec used = compressed == null ? Codec.NONE : codec;
-        return new EncodedRecords(
-                new EncodedBody(used, stored, crc, count, length, LogRecord.NO_TXID, LogRecord.NO_TXID), summary);
+        return new EncodedBody(used, stored, crc, count, length, LogRecord.NO_TXID, LogRecord.NO_TXID);
     }
 
     /**
@@ -125,7 +127,10 @@ public final class RecordEncoder {
         long eventTime = record.eventTime();
         int attrs = attributes(eventTime, key != null, headers, value != null);
         int keyLength = key == null ? 0 : key.length;
-        long size = recordSize(attrs, txidDelta, eventTime, keyLength, headers, value == null ? 0 : value.length);
+        long size = recordSize(attrs, txidDelta, eventTime, keyLength, value == null ? 0 : value.length);
+        if (has(attrs, RecordFormat.ATTR_HEADERS)) {
+            size += HeaderFields.size(headers, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
+        }
         writePrefix(to, size, attrs, txidDelta, eventTime, keyLength);
         if (key != null) {
             to.writeBytes(key);
@@ -146,9 +151,9 @@ public final class RecordEncoder {
         return attrs;
     }
 
-    /** Returns the size of a record without its length field. */
+    /** Returns the size of a record without its length field and its headers. */
     private static long recordSize(
-            int attrs, long txidDelta, long eventTime, int keyLength, List<RecordHeader> headers, int valueLength) {
+            int attrs, long txidDelta, long eventTime, int keyLength, int valueLength) {
         long size = 1L + keyLength + valueLength;
         if (txidDelta != NO_TXID_DELTA) {
             size += Uvarint.size(txidDelta);
@@ -158,9 +163,6 @@ public final class RecordEncoder {
         }
         if (has(attrs, RecordFormat.ATTR_KEY)) {
             size += Uvarint.size(keyLength);
-        }
-        if (has(attrs, RecordFormat.ATTR_HEADERS)) {
-            size += HeaderFields.size(headers, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
         }
         return size;
     }

@@ -37,6 +37,8 @@ public final class RecordFormat {
     static final int FLAGS_RESERVED = 0b11 << 6;
     static final int FLAG_SINGLES = 1 << 8;
     static final int FLAG_PER_RECORD = 1 << 9;
+    static final int FLAG_APPEND_ENDS = 1 << 10;
+    static final int FLAG_APPEND_CONTINUES = 1 << 11;
 
     static final int ATTR_KEY = 1;
     static final int ATTR_HEADERS = 1 << 1;

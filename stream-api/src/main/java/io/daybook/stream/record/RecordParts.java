@@ -12,6 +12,7 @@ import java.util.List;
  * <ul>
  *   <li>The parts get consecutive offsets, but a failure can leave only the first parts stored. A retry with the same
  *       record numbers then stores the rest.
+ *   <li>Only a repetition of one of the producer's last five appends counts as a retry.
  *   <li>The stream's record size limit does not apply, because the caller has limited the compressed size instead.
  * </ul>
  *
@@ -19,21 +20,32 @@ import java.util.List;
  */
 public final class RecordParts extends AbstractList<LogRecord> implements ImmutableRecords {
     private final List<EncodedRecords> parts;
-    private final boolean mayStartProducer;
+    private final Standing standing;
     private final int count;
     private final long contentBytes;
     private final long plainBytes;
 
     /**
+     * What the caller knows about an append from the producer's earlier requests.
+     *
+     * @param oldest whether the producer will not retry an earlier append. A stream that does not know the producer
+     *     then accepts any sequence number.
+     * @param divided whether the producer has cut the append out of a larger one, and kept the numbers of the records.
+     *     It is then a retry wherever it begins and ends.
+     */
+    public record Standing(boolean oldest, boolean divided) {
+        /** Nothing is known. */
+        public static final Standing NONE = new Standing(false, false);
+    }
+
+    /**
      * Creates the records of one append. If the append has a producer, that producer must number its records.
      *
      * @param parts records without transaction ids
-     * @param mayStartProducer whether a stream that does not know the producer accepts any sequence number. The caller
-     *     must know that the producer will not retry an earlier append.
      */
-    public RecordParts(List<EncodedRecords> parts, boolean mayStartProducer) {
+    public RecordParts(List<EncodedRecords> parts, Standing standing) {
         this.parts = List.copyOf(parts);
-        this.mayStartProducer = mayStartProducer;
+        this.standing = standing;
         int records = 0;
         long content = 0;
         long plain = 0;
@@ -52,9 +64,9 @@ public final class RecordParts extends AbstractList<LogRecord> implements Immuta
         return parts;
     }
 
-    /** Returns whether a stream that does not know the producer accepts any sequence number. */
-    public boolean mayStartProducer() {
-        return mayStartProducer;
+    /** Returns what the caller knows about the append. */
+    public Standing standing() {
+        return standing;
     }
 
     /** Returns the total size of all keys, headers and values. */

@@ -8,6 +8,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.FrameEnd;
 import io.daybook.stream.record.RecordParts;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,9 @@ final class AppendRequest extends LoopFuture<AppendResult> {
 
     // The command that this request starts, if any.
     WriterCommand.@Nullable Kind command;
+
+    // Differs only for the requests of a SplitAppend.
+    FrameEnd frameEnd = FrameEnd.APPEND;
 
     // Set when the records are encoded.
     long firstOffset;

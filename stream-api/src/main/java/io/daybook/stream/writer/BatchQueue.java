@@ -116,7 +116,7 @@ final class BatchQueue {
         ProducerSequence producer = request.options.producer();
         List<Integer> appendSizes = request.appendSizes();
         PendingBatch preencoded =
-                new PendingBatch(stamp -> encoded.batch(offset, producer, appendSizes, stamp, env.allocator()), fence);
+                new PendingBatch(stamp -> encoded.batch(offset, producer, appendSizes, request.frameEnd, stamp, env.allocator()), fence);
         preencoded.addEncodedRequest(request, offset);
         closedBatches().add(preencoded);
         newest = preencoded;

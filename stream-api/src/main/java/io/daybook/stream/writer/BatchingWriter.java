@@ -559,7 +559,7 @@ final class BatchingWriter implements StreamWriter {
             if (!request.options.proxied().leader()) {
                 endLeadership();
             }
-            if (request.isSplit()) {
+            if (request.isSplit() || continuesAppend(request)) {
                 assignParts(request);
             } else {
                 assign(request);
@@ -591,6 +591,14 @@ final class BatchingWriter implements StreamWriter {
                 chain.start();
             }
         }
+    }
+
+    /** Returns whether a request adds records to an append of which the stream has only the first. */
+    private boolean continuesAppend(AppendRequest request) {
+        ProducerSequence number = request.options.producer();
+        return number != null
+                && request.recordParts() != null
+                && (env.producers().assignedFrom(number) > 0 || !env.producers().isBoundary(number));
     }
 
     private void startCommand(AppendRequest request) {
@@ -656,7 +664,7 @@ final class BatchingWriter implements StreamWriter {
                     ? env.producers().refusal(number, request.count, env.name())
                     : env.producers().refusal(number, parts, env.name());
             if (refused == null) {
-                request.duplicateResult = request.isSplit()
+                request.duplicateResult = parts != null
                         ? env.producers().findSplitDuplicate(number, request.count)
                         : env.producers().findDuplicate(number, request.count);
             }
@@ -770,7 +778,8 @@ final class BatchingWriter implements StreamWriter {
         for (AppendRequest part : parts) {
             ProducerSequence producer = part.options.producer();
             if (producer != null) {
-                env.producers().assign(producer, offset, part.count);
+                int bytes = Objects.requireNonNull(part.encodedRecords()).body().plainLength();
+                env.producers().assign(producer, offset, part.count, part.frameEnd, bytes);
             }
             batches.addUnchanged(part, offset);
             offset += part.count;

@@ -221,7 +221,7 @@ final class PendingBatch {
      * may be waiting for it.
      */
     List<PendingBatch> split(int bytesMax, ByteBufAllocator allocator) {
-        if (size() <= bytesMax || first == last) {
+        if (size() <= bytesMax || first == last || Objects.requireNonNull(first).count == header().recordCount()) {
             return List.of(this);
         }
         List<PendingBatch> parts = new ArrayList<>();

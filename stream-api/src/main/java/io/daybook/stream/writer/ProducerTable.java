@@ -6,6 +6,7 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
+import io.daybook.stream.record.FrameEnd;
 import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.proto.ProducerEntry;
 import io.daybook.stream.record.proto.ProducerRange;
@@ -31,7 +32,7 @@ import org.slf4j.event.Level;
  * segment and the producer frames of the batches after it.
  *
  * <p>A producer numbers either its appends or its records. A record with its own number is tracked like an append of
- * one record, so the table does not need to know where the appends of such a producer begin and end.
+ * one record, and {@link RecentAppends} knows where the appends of such a producer begin and end.
  *
  * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot distinguish those from named
  * producers. A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that
@@ -112,7 +113,7 @@ final class ProducerTable {
         private final int epoch;
         // The state of the producer's previous epoch, which is kept until an append of this epoch is stored.
         private @Nullable Producer before;
-        // The number at which the stream accepted this producer. Lower numbers are not known to be stored.
+        // Lower record numbers are not known to be stored, because a Kafka producer can start at any number.
         private long start;
         private long assigned = -1;
         private long stored = -1;
@@ -121,6 +122,7 @@ final class ProducerTable {
         // Whether the latest append numbered its records.
         private boolean perRecord;
         private final ArrayDeque<Run> runs = new ArrayDeque<>(2);
+        private final RecentAppends recentAppends = new RecentAppends();
 
         Producer(int epoch, @Nullable Producer before) {
             this.epoch = epoch;
@@ -240,17 +242,34 @@ final class ProducerTable {
     @Nullable
     StreamException refusal(ProducerSequence number, RecordParts records, String stream) {
         Producer state = find(number.producer());
-        if (state == null && records.mayStartProducer()) {
+        if (state == null && records.standing().oldest()) {
             return refusal(ProducerSequence.ofRecords(number.producer(), number.epoch(), 0), 1, stream);
         }
-        if (state != null && state.epoch == number.epoch() && number.sequence() < state.start) {
-            return new StreamException.SequenceGap(
-                    state.assigned + 1,
-                    "producer %d of stream %s appends number %d, but started with a later number"
-                            .formatted(number.producer(), stream, number.sequence()));
+        if (state == null || state.epoch != number.epoch() || number.sequence() > state.assigned) {
+            return refusal(number, records.size(), stream);
         }
-        // An earlier owner may have stored only the first parts.
-        return refusal(number, records.parts().size() > 1 ? 1 : records.size(), stream);
+        if (state.start > state.assigned) {
+            // After a SequenceGap, a client would send the records again in a new epoch.
+            return new StreamException.Invalid(
+                    "stream %s no longer knows whether it has stored number %d of producer %d; check the stream before you send these records again"
+                            .formatted(stream, number.sequence(), number.producer()));
+        }
+        long next = state.assigned + 1;
+        boolean retry = records.standing().divided() || state.recentAppends.isRetry(number.sequence(), records, next);
+        return retry && number.sequence() >= state.start
+                ? null
+                : new StreamException.SequenceGap(
+                        next,
+                        "producer %d of stream %s appends %d records at number %d, which repeats none of its last five appends; number %d comes next"
+                                .formatted(number.producer(), stream, records.size(), number.sequence(), next));
+    }
+
+    /** Returns whether {@code number} directly follows the last complete append of its producer, if there is one. */
+    boolean isBoundary(ProducerSequence number) {
+        Producer state = find(number.producer());
+        return state == null
+                || state.epoch != number.epoch()
+                || state.recentAppends.isBoundary(number.sequence(), state.assigned + 1);
     }
 
     /** Returns how many sequence numbers are assigned, counting from {@code number}. */
@@ -276,7 +295,7 @@ final class ProducerTable {
     }
 
     /**
-     * Returns the result of the original if an append of several batches is a duplicate, and otherwise null. If a retry
+     * Returns the result of the original if an append of {@link RecordParts} is a duplicate, and otherwise null. If a retry
      * has completed the original, records of other producers can lie between its first and last offset.
      */
     @Nullable
@@ -338,15 +357,24 @@ final class ProducerTable {
 
     /** Records the offsets that were assigned to a new append. */
     void assign(ProducerSequence number, long offset, int records) {
+        assign(number, offset, records, FrameEnd.APPEND, 0);
+    }
+
+    /** Records the offsets of a new append, or of a part that has {@code plainBytes} without compression. */
+    void assign(ProducerSequence number, long offset, int records, FrameEnd end, int plainBytes) {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch) {
             producer = new Producer(number.epoch(), producer);
-            producer.start = number.sequence();
             producers.put(number.producer(), producer);
             latest = producer;
         }
         producer.perRecord = number.perRecord();
         if (number.perRecord()) {
+            if (number.sequence() > producer.assigned + 1) {
+                // The producer is new, or the owner that accepted this number had evicted it.
+                producer.start = number.sequence();
+            }
+            producer.recentAppends.add(number.sequence(), end, plainBytes, producer.stored);
             producer.assign(number.sequence(), offset, 1, records);
         } else {
             producer.assign(number.sequence(), offset, records, 1);
@@ -391,7 +419,9 @@ final class ProducerTable {
                         new ProducerSequence(
                                 frame.producerId(), frame.producerEpoch(), frame.sequence() + i, header.perRecord()),
                         header.baseOffset() + frame.firstRecordIndex() + i,
-                        each);
+                        each,
+                        FrameEnd.of(header),
+                        header.bodyLengthUncompressed());
             }
         }
         stored(header, clampToRecent(header.timestamp()));
@@ -422,19 +452,23 @@ final class ProducerTable {
                     ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
                     : clampToRecent(entry.getLastUsedMs());
             for (ProducerRun run : entry.getEarlierList()) {
-                producer.assign(run.getSequence(), run.getFirstOffset(), run.getCount(), run.getAppends());
+                if (run.getCount() == 0) {
+                    producer.recentAppends.load(run);
+                } else {
+                    producer.assign(run.getSequence(), run.getFirstOffset(), run.getCount(), run.getAppends());
+                }
             }
             for (ProducerResult result : entry.getRecentList()) {
                 producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount(), 1);
             }
             for (ProducerRange range : entry.getRangesList()) {
                 producer.perRecord = true;
-                if (range.getCount() == 0) {
-                    producer.start = range.getSequence();
-                } else {
+                if (range.getCount() > 0) {
                     producer.assign(range.getSequence(), range.getFirstOffset(), 1, range.getCount());
                 }
             }
+            // An earlier release may have dropped the empty range that marks the start.
+            producer.start = producer.perRecord ? entry.getRanges(0).getSequence() : entry.getCommittedSequence() + 1;
             producer.assigned = entry.getCommittedSequence();
             producer.stored = entry.getCommittedSequence();
             producers.put(entry.getId(), producer);
@@ -510,6 +544,11 @@ final class ProducerTable {
                 .setCommittedSequence(last)
                 .setLastUsedMs(usedMillis)
                 .setChecked(true);
+        if (producer.perRecord) {
+            // An empty range marks the start.
+            entry.addRanges(ProducerRange.newBuilder().setSequence(producer.start));
+            producer.recentAppends.addTo(entry, last, producer.assigned + 1, withOffsets);
+        }
         if (withOffsets && producer.perRecord) {
             addRanges(entry, producer, last);
         } else if (withOffsets) {
@@ -539,10 +578,6 @@ final class ProducerTable {
     }
 
     private static void addRanges(ProducerEntry.Builder entry, Producer producer, long last) {
-        if (producer.start > 0) {
-            // An empty range marks the start.
-            entry.addRanges(ProducerRange.newBuilder().setSequence(producer.start));
-        }
         List<Run> begun = producer.runs.stream()
                 .filter(run -> run.sequence <= last && run.records == 1)
                 .toList();

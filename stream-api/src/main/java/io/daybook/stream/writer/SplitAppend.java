@@ -6,13 +6,15 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.FrameEnd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append that takes several batches. It has one request for each batch, and completes with the last of them.
+ * An append that takes several batches, or whose first records are already stored. It has one request for each new
+ * batch, and completes with the last of them.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -20,6 +22,8 @@ final class SplitAppend {
     private final AppendRequest whole;
     private final String stream;
     private final List<AppendRequest> requests = new ArrayList<>();
+    // Whether the append begins where the producer's last complete append ends.
+    private final boolean atBoundary;
     // The result for the first records, once they are stored.
     private @Nullable AppendResult start;
 
@@ -28,6 +32,7 @@ final class SplitAppend {
         this.whole = whole;
         this.stream = stream;
         ProducerSequence number = whole.options.producer();
+        this.atBoundary = number == null || producers.isBoundary(number);
         int stored = 0;
         if (number != null) {
             stored = producers.assignedFrom(number);
@@ -39,11 +44,7 @@ final class SplitAppend {
                 add(part, index);
             } else if (stored < index + part.size()) {
                 // The stream's batch size has changed since the first attempt.
-                add(
-                        EncodedRecords.encode(
-                                part.subList(stored - index, part.size()),
-                                part.body().codec()),
-                        stored);
+                add(part.from(stored - index), stored);
             }
             index += part.size();
         }
@@ -60,6 +61,7 @@ final class SplitAppend {
         boolean last = index + part.size() == whole.count;
         // The append keeps its space in the queue until its last part is sent.
         AppendRequest request = new AppendRequest(null, part, options, last ? whole.size : 0);
+        request.frameEnd = !atBoundary ? FrameEnd.UNKNOWN : last ? FrameEnd.APPEND : FrameEnd.PART;
         request.whenComplete((result, failure) -> {
             if (failure == null) {
                 onStored(result, last);

@@ -96,12 +96,25 @@ class RecordCursorTest {
     }
 
     @Test
+    void skipsRecordsWithoutDecodingThem() {
+        LogRecord nullable = FULL.withHeader(new RecordHeader(new byte[0], new byte[127]))
+                .withHeader(RecordHeader.withoutValue(new byte[0]));
+        List<LogRecord> records = List.of(LogRecord.tombstone(new byte[1]), nullable, LogRecord.of(new byte[20_000]));
+
+        for (Codec codec : Codec.values()) {
+            for (int first = 0; first < 3; first++) {
+                assertThat(encode(records, codec).from(first)).isEqualTo(records.subList(first, 3));
+            }
+        }
+    }
+
+    @Test
     void refusesToEncodeWhatNoBatchCanHold() {
         RecordEncoder encoder = new RecordEncoder(0);
         ByteBuffer large = ByteBuffer.allocate(RecordFormat.BODY_BYTES_MAX);
 
-        assertThatThrownBy(() -> encoder.add(-2, null, List.of(), null)).isInstanceOf(StreamException.Invalid.class);
-        assertThatThrownBy(() -> encoder.add(0, null, List.of(), large)).isInstanceOf(StreamException.TooLarge.class);
+        assertThatThrownBy(() -> encoder.add(-2, null, visitor -> {}, null)).isInstanceOf(StreamException.Invalid.class);
+        assertThatThrownBy(() -> encoder.add(0, null, visitor -> {}, large)).isInstanceOf(StreamException.TooLarge.class);
         assertThatThrownBy(() -> encoder.finish(Codec.NONE)).isInstanceOf(StreamException.Invalid.class);
     }
 
@@ -165,7 +178,9 @@ class RecordCursorTest {
     private static EncodedRecords encode(List<LogRecord> records, Codec codec) {
         RecordEncoder encoder = new RecordEncoder(16);
         for (LogRecord record : records) {
-            encoder.add(record.eventTime(), buffer(record.key()), record.headers(), buffer(record.value()));
+            HeaderSource headers = visitor -> record.headers()
+                    .forEach(header -> visitor.visit(ByteBuffer.wrap(header.name()), buffer(header.nullableValue())));
+            encoder.add(record.eventTime(), buffer(record.key()), headers, buffer(record.value()));
         }
         return encoder.finish(codec);
     }

@@ -158,6 +158,7 @@ public final class RecordJson {
         List<RecordHeader> headers = new ArrayList<>();
         if (in.isObject()) {
             for (String name = in.nextField(); name != null; name = in.nextField()) {
+                require(headers.size() < HEADERS_MAX, "the record has too many headers to be stored");
                 byte[] nameBytes =
                         JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8);
                 headers.add(

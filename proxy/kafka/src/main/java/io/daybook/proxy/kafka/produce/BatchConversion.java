@@ -4,11 +4,12 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
-import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.HeaderSource;
 import io.daybook.stream.record.RecordEncoder;
 import io.daybook.stream.record.RecordParts;
+import io.daybook.stream.record.RecordParts.Standing;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ final class BatchConversion {
     private final DefaultRecordBatch batch;
     private final BatchRules rules;
     private final BatchDecompression source;
-    private final List<RecordHeader> headers = new ArrayList<>();
+    private final HeaderSource headers = this::readHeaders;
     private final List<EncodedRecords> parts = new ArrayList<>();
     // The indexes of the first records that lack a required key.
     private final List<Integer> keyless = new ArrayList<>();
@@ -50,6 +51,12 @@ final class BatchConversion {
     // Views of the input, which are moved from record to record.
     private ByteBuffer keyView;
     private ByteBuffer valueView;
+    private ByteBuffer headerNameView;
+    private ByteBuffer headerValueView;
+    // The headers of the current record: their position in the input, their number, and the size of their content.
+    private int headersIndex;
+    private int headerCount;
+    private int headerBytes;
 
     /** The result of a conversion. */
     sealed interface Result {}
@@ -68,19 +75,21 @@ final class BatchConversion {
         this.input = source.fill(VARINT_BYTES_MAX);
         this.keyView = input.duplicate();
         this.valueView = input.duplicate();
+        this.headerNameView = input.duplicate();
+        this.headerValueView = input.duplicate();
     }
 
     /**
      * Converts the records of one partition of a Produce request.
      *
      * @param version the version of the request
-     * @param oldest whether the producer will not retry any earlier batch; see {@link ProducerOrder}
+     * @param standing what {@link ProducerOrder} knows about the batch
      * @param memoryBytes how much memory the converted records may hold
      * @throws ApiException if the batch is malformed, or is of a kind that the stream cannot store
      * @throws StreamException.TooLarge if the batch or one of its records exceeds a limit
      */
     static Result convert(
-            @Nullable BaseRecords sent, short version, BatchRules rules, boolean oldest, long memoryBytes) {
+            @Nullable BaseRecords sent, short version, BatchRules rules, Standing standing, long memoryBytes) {
         if (!(sent instanceof MemoryRecords records)) {
             throw new InvalidRecordException("the request has no record batch for the partition");
         }
@@ -90,7 +99,7 @@ final class BatchConversion {
         int size = batch.sizeInBytes();
         try (BatchDecompression source = new BatchDecompression(
                 compression(batch), body, rules.plainBytesMax(size), memoryBytes, () -> rules.batchTooLarge(size))) {
-            return new BatchConversion(batch, source, rules, memoryBytes).encode(oldest);
+            return new BatchConversion(batch, source, rules, memoryBytes).encode(standing);
         } catch (BatchDecompression.LargeBlockException large) {
             // The block and its converted records are in memory together.
             return new Measured(2L * large.plainBytes());
@@ -138,7 +147,7 @@ final class BatchConversion {
                 ProducerSequence.ofRecords(batch.producerId(), batch.producerEpoch(), batch.baseSequence()));
     }
 
-    private Result encode(boolean oldest) {
+    private Result encode(Standing standing) {
         Integer declared = batch.countOrNull();
         int count = declared == null ? 0 : declared;
         if (count < 1 || batch.lastOffset() - batch.baseOffset() != count - 1) {
@@ -170,13 +179,10 @@ final class BatchConversion {
         if (!keyless.isEmpty()) {
             throw new MissingKeysException(keyless);
         }
-        return freeBytes < 0 ? new Measured(plainBytes) : new Converted(new RecordParts(parts, oldest), options(batch));
+        return freeBytes < 0 ? new Measured(plainBytes) : new Converted(new RecordParts(parts, standing), options(batch));
     }
 
     private void addPart(EncodedRecords part) {
-        if (!rules.allowsRecord(batch.sizeInBytes(), part.recordBytesMax())) {
-            throw rules.batchTooLarge(batch.sizeInBytes());
-        }
         // The writer checks this too, but its refusal would also fail the batches that are pipelined behind this one.
         if (part.body().plainLength() > rules.partBytesMax()) {
             throw rules.recordTooLarge(part.body().plainLength());
@@ -203,6 +209,8 @@ final class BatchConversion {
         if (input.capacity() != keyView.capacity()) {
             keyView = input.duplicate();
             valueView = input.duplicate();
+            headerNameView = input.duplicate();
+            headerValueView = input.duplicate();
         }
         return length;
     }
@@ -217,7 +225,12 @@ final class BatchConversion {
         int offsetDelta = ByteUtils.readVarint(input);
         ByteBuffer key = readField(keyView);
         ByteBuffer value = readField(valueView);
-        readHeaders();
+        headerCount = readLength();
+        if (headerCount < 0) {
+            throw new InvalidRecordException("a record has a negative number of headers");
+        }
+        headersIndex = input.position();
+        encoder.add(eventTime(timestamp), key, headers, value);
         if (input.hasRemaining() || offsetDelta != index) {
             throw new InvalidRecordException("record %d of the batch has a wrong length or offset".formatted(index));
         }
@@ -225,7 +238,8 @@ final class BatchConversion {
         if (key == null && rules.keysRequired() && keyless.size() < KEYLESS_REPORTED_MAX) {
             keyless.add(index);
         }
-        encoder.add(eventTime(timestamp), key, headers, value);
+        int contentBytes = headerBytes + (key == null ? 0 : key.remaining()) + (value == null ? 0 : value.remaining());
+        rules.checkRecord(batch.sizeInBytes(), contentBytes, headerCount);
     }
 
     private long eventTime(long timestamp) {
@@ -249,15 +263,13 @@ final class BatchConversion {
         return view.limit(start + length).position(start);
     }
 
-    private void readHeaders() {
-        headers.clear();
-        int count = readLength();
-        if (count < 0) {
-            throw new InvalidRecordException("a record has a negative number of headers");
-        }
-        for (int i = 0; i < count; i++) {
-            byte[] name = readBytes();
-            byte[] value = readBytes();
+    /** Reads the headers of the current record from their start, and leaves the input after them. */
+    private void readHeaders(HeaderSource.Visitor visitor) {
+        input.position(headersIndex);
+        headerBytes = 0;
+        for (int i = 0; i < headerCount; i++) {
+            ByteBuffer name = readField(headerNameView);
+            ByteBuffer value = readField(headerValueView);
             if (name == null) {
                 throw new InvalidRecordException("a record has a header without a name");
             }
@@ -265,18 +277,9 @@ final class BatchConversion {
                 throw new InvalidRecordException(
                         "a LogAppendTime topic cannot store a null header value; send an empty value");
             }
-            headers.add(value == null ? RecordHeader.withoutValue(name) : new RecordHeader(name, value));
+            headerBytes += name.remaining() + (value == null ? 0 : value.remaining());
+            visitor.visit(name, value);
         }
-    }
-
-    private byte @Nullable [] readBytes() {
-        int length = readLength();
-        if (length < 0) {
-            return null;
-        }
-        byte[] bytes = new byte[length];
-        input.get(bytes);
-        return bytes;
     }
 
     /** Reads a length that fits into the rest of the input. A negative length stands for null. */

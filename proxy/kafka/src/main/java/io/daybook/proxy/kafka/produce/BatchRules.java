@@ -18,6 +18,10 @@ record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequire
     /** The size up to which a compressed batch may expand. */
     static final int EXPANDED_BYTES_MAX = 64 << 20;
 
+    // A gRPC client accepts responses of 4 MiB by default, including the framing of the record and of each header.
+    private static final int EXPANDED_RECORD_BYTES_MAX = (4 << 20) - 256;
+    private static final long HEADER_FRAMING_BYTES = 12;
+
     static BatchRules of(Topic topic) {
         return new BatchRules(topic.config(), topic.maxMessageBytes(), topic.compacted(), !topic.logAppendTime());
     }
@@ -29,10 +33,20 @@ record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequire
                 : config.batchSizeMax().intBytes();
     }
 
-    /** Returns whether a batch that was sent with {@code sentBytes} may contain a record of this size. */
-    boolean allowsRecord(int sentBytes, int recordBytes) {
-        return sentBytes <= maxMessageBytes
-                || recordBytes <= config.recordSizeMax().bytes();
+    /** Throws TooLarge unless a batch that was sent with {@code sentBytes} may contain such a record. */
+    void checkRecord(int sentBytes, int contentBytes, int headers) {
+        if (contentBytes <= config.recordSizeMax().bytes()) {
+            return;
+        }
+        if (sentBytes > maxMessageBytes) {
+            throw batchTooLarge(sentBytes);
+        }
+        long bytes = contentBytes + HEADER_FRAMING_BYTES * headers;
+        if (bytes > EXPANDED_RECORD_BYTES_MAX) {
+            throw new StreamException.TooLarge(
+                    "a record with %d headers expands to %d bytes, which is over the limit of %d; send smaller records"
+                            .formatted(headers, bytes, EXPANDED_RECORD_BYTES_MAX));
+        }
     }
 
     /** Returns how many bytes of encoded records fit into one batch of the stream. */

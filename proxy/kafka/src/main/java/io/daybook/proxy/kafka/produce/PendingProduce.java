@@ -169,6 +169,7 @@ final class PendingProduce {
                 }
             } catch (RuntimeException failure) {
                 batch.charge().close();
+                batch.arrival().onFailure(failure);
                 if (failure instanceof StreamException.TooLarge || failure instanceof ApiException) {
                     // The batch may have been decompressed before it was refused.
                     bytesInTurn = TURN_BYTES;
@@ -237,7 +238,7 @@ final class PendingProduce {
                 data.records(),
                 request.version(),
                 BatchRules.of(topic),
-                sent.arrival().isOldest(),
+                sent.arrival().standing(),
                 charge.allowance(sentBytes));
         if (conversion instanceof BatchConversion.Measured measured) {
             return charge.awaitSpace(measured.plainBytes());
@@ -302,6 +303,7 @@ final class PendingProduce {
         try {
             stored = append.stored().join();
         } catch (CompletionException failure) {
+            append.arrival().onFailure(Futures.cause(failure));
             fail(append.topic(), result, ProduceErrors.of(Futures.cause(failure)));
             return;
         }

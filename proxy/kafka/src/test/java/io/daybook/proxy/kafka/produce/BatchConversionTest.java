@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.daybook.base.config.DataSize;
 import io.daybook.proxy.kafka.produce.BatchConversion.Converted;
 import io.daybook.stream.LogRecord;
@@ -12,7 +13,9 @@ import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.RecordParts;
+import io.daybook.stream.record.RecordParts.Standing;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -70,7 +73,7 @@ class BatchConversionTest {
     }
 
     private static Converted convert(MemoryRecords records, BatchRules rules) {
-        return (Converted) BatchConversion.convert(records, VERSION, rules, false, Long.MAX_VALUE);
+        return (Converted) BatchConversion.convert(records, VERSION, rules, Standing.NONE, Long.MAX_VALUE);
     }
 
     private static MemoryRecords withCorrectCrc(ByteBuffer batch) {
@@ -155,9 +158,25 @@ class BatchConversionTest {
 
         assertThat(records).isEqualTo(values.stream().map(LogRecord::of).toList());
         assertThat(records.parts()).hasSizeGreaterThan(3);
-        assertThat(BatchConversion.convert(sent, VERSION, exact, false, 1_000))
+        assertThat(BatchConversion.convert(sent, VERSION, exact, Standing.NONE, 1_000))
                 .isEqualTo(new BatchConversion.Measured(records.plainBytes()));
         assertThatThrownBy(() -> convert(sent, lower)).hasMessageContaining("max.message.bytes");
+    }
+
+    @Test
+    void allocatesNoObjectsForHeaders() {
+        Header[] headers = new Header[500_000];
+        Arrays.fill(headers, HEADERS[2]);
+        MemoryRecords sent = batch(CompressionType.NONE, new SimpleRecord(0, bytes("k"), bytes("v"), headers));
+        BatchRules rules = new BatchRules(StreamConfig.DEFAULT, 1 << 20, false, false);
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        assertThat(convert(batch(CompressionType.NONE, RECORDS)).records().get(0)).isNotNull();
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        LogRecord decoded = convert(sent, rules).records().get(0);
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(40L * headers.length);
+        assertThat(decoded.headers()).hasSize(headers.length);
     }
 
     @Test
@@ -185,9 +204,9 @@ class BatchConversionTest {
         BatchRules rules = new BatchRules(CONFIG, 1 << 20, false, true);
         long needed = 2L * (plain.limit() - header);
 
-        assertThat(BatchConversion.convert(sent, VERSION, rules, false, 1 << 20))
+        assertThat(BatchConversion.convert(sent, VERSION, rules, Standing.NONE, 1 << 20))
                 .isEqualTo(new BatchConversion.Measured(needed));
-        assertThat(((Converted) BatchConversion.convert(sent, VERSION, rules, false, needed)).records())
+        assertThat(((Converted) BatchConversion.convert(sent, VERSION, rules, Standing.NONE, needed)).records())
                 .hasSize(records.length);
     }
 
@@ -236,7 +255,7 @@ class BatchConversionTest {
             assertThatThrownBy(() -> convert(records)).isInstanceOf(InvalidRecordException.class);
         }
         assertThatThrownBy(
-                        () -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, false, 0))
+                        () -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, Standing.NONE, 0))
                 .isInstanceOf(UnsupportedCompressionTypeException.class);
     }
 

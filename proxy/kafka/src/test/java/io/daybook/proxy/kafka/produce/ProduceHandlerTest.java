@@ -181,11 +181,29 @@ final class ProduceHandlerTest {
                 .containsExactly(0L, 1L, 2L);
     }
 
-    @Test
-    void continuesUnknownProducerOfOldClientWithoutRetry() throws IOException {
-        DAYBOOK.create(topic);
-        client.send(idempotent(0, 10, 1), (short) 7);
+    /** Returns a batch with the leader epoch that kafkajs writes. */
+    private ProduceRequestData likeKafkaJs(int first, int count) {
+        return request(
+                topic,
+                0,
+                MemoryRecords.withIdempotentRecords(0, Compression.NONE, 7, (short) 0, first, 0, numbers(first, count)));
+    }
 
+    @Test
+    void continuesUnknownKafkaJsProducerWithoutRetry() throws IOException {
+        DAYBOOK.create(topic);
+        client.send(likeKafkaJs(10, 1), (short) 7);
+
+        assertThat(client.receive().baseOffset()).isZero();
+    }
+
+    @Test
+    void letsNoBatchOfOldJavaClientOvertakeOneAtPreviousLeader() throws IOException {
+        DAYBOOK.create(topic);
+        client.send(idempotent(0, 11, 1), (short) 7);
+        assertFails(client.receive(), Errors.NOT_ENOUGH_REPLICAS);
+
+        client.send(idempotent(0, 10, 1), (short) 7);
         assertThat(client.receive().baseOffset()).isZero();
     }
 
@@ -194,8 +212,8 @@ final class ProduceHandlerTest {
     void letsNoBatchOvertakeRefusedFirstBatch(short version) throws IOException {
         DAYBOOK.create(topic);
         for (int attempt = 0; attempt < 2; attempt++) {
-            client.send(idempotent(0, 0, 1).setAcks((short) 2), version);
-            client.send(idempotent(0, 1, 1), version);
+            client.send(likeKafkaJs(0, 1).setAcks((short) 2), version);
+            client.send(likeKafkaJs(1, 1), version);
             assertFails(client.receive(), Errors.INVALID_REQUIRED_ACKS);
             assertFails(client.receive(), Errors.NOT_ENOUGH_REPLICAS);
         }
@@ -260,18 +278,20 @@ final class ProduceHandlerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void reportsOffsetOfResumedBatchOnlyIfItsPartsAreAdjacent(boolean interleaved) throws IOException {
+    void storesOnlyNewRecordsOfBatchThatClientDivides(boolean interleaved) throws IOException {
         DAYBOOK.create(topic);
-        // Leaves the same state as a proxy that fails after the first part.
-        client.call(compressedZeros(2, 1_500_000));
+        // Leaves the same records as a proxy that fails after the first part, before the limit is lowered.
+        client.call(idempotent(0, 0, 2));
         if (interleaved) {
             client.call(plain(0, 1));
         }
+        assertFails(client.call(compressedZeros(3, 5 << 20)), Errors.MESSAGE_TOO_LARGE);
 
+        assertThat(client.call(idempotent(0, 0, 1)).baseOffset()).isZero();
         for (int attempt = 0; attempt < 2; attempt++) {
-            PartitionProduceResponse response = client.call(compressedZeros(3, 1_500_000));
+            PartitionProduceResponse response = client.call(idempotent(0, 1, 2));
             assertThat(response.errorCode()).isZero();
-            assertThat(response.baseOffset()).isEqualTo(interleaved ? -1 : 0);
+            assertThat(response.baseOffset()).isEqualTo(interleaved ? -1 : 1);
         }
         assertThat(client.call(idempotent(0, 3, 1)).baseOffset()).isEqualTo(interleaved ? 4 : 3);
     }
@@ -354,14 +374,25 @@ final class ProduceHandlerTest {
     }
 
     @Test
-    void reportsDuplicateWhoseOffsetsAreForgotten() throws IOException {
+    void acknowledgesOnlyRepetitionsOfLastFiveBatches() throws IOException {
         DAYBOOK.create(topic);
-        for (int i = 0; i < 8; i++) {
-            client.call(idempotent(0, i, 1));
-            client.call(plain(0, 1));
+        for (int i = 0; i < 6; i++) {
+            client.call(idempotent(0, 2 * i, 2));
         }
 
-        assertFails(client.call(idempotent(0, 0, 1)), Errors.DUPLICATE_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 0, 2)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 10, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 11, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 8, 4)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(client.call(idempotent(0, 2, 2)).baseOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void refusesLargeBatchThatReusesNumbersOfCompleteBatch() throws IOException {
+        DAYBOOK.create(topic);
+        client.call(idempotent(0, 0, 2));
+
+        assertFails(client.call(compressedZeros(3, 1_500_000)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
 
     @Test
