@@ -109,7 +109,7 @@ class RecordPartsTest {
     void storesOnlyTheRestAfterBatchSizeIsRaised(boolean fromSnapshot) {
         StreamWriter first = world.await(world.process("b").openWriter("s"));
         append(first, 0, 2, false);
-        world.sim.runUntil(() -> first.committedTail() > 0, Duration.ofMinutes(1));
+        world.sim.runUntil(() -> first.committedTail() > 100, Duration.ofMinutes(1));
         world.sim.node("b").kill();
         world.await(namespace.configure("s", config -> StreamConfig.DEFAULT));
         if (fromSnapshot) {

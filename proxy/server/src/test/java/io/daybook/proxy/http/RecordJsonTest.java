@@ -85,6 +85,16 @@ class RecordJsonTest {
     }
 
     @Test
+    void rejectsObjectWithMoreHeadersThanAnyBatchHolds() {
+        StringBuilder json = new StringBuilder("{\"text\":\"x\",\"headers\":{");
+        for (int i = 0; i < 450_000; i++) {
+            json.append('"').append(i).append("\":null,");
+        }
+
+        assertRejected(json + "\"last\":null}}", "too many headers");
+    }
+
+    @Test
     void rejectsLoneSurrogates() {
         assertRejected("{\"text\":\"\\ud800\"}", "lone surrogate");
         assertRejected("{\"text\":\"x\",\"key\":\"\\ude00\\ud83d\"}", "lone surrogate");

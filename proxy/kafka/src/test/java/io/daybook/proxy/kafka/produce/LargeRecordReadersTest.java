@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
@@ -33,7 +34,9 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that native readers receive the records with which a Kafka producer exceeds the record size limit. */
 @Tag("kafka")
 final class LargeRecordReadersTest {
-    private static final KafkaProxies PROXIES = KafkaProxies.shared();
+    private static final KafkaProxies PROXIES = new KafkaProxies();
     private static final int GRPC_DEFAULT_BYTES = 4 << 20;
     private static final int LARGEST_BYTES = GRPC_DEFAULT_BYTES - 256;
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -52,6 +55,17 @@ final class LargeRecordReadersTest {
             .join());
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    @BeforeAll
+    static void start() {
+        // One record as JSON exceeds all of this memory.
+        PROXIES.start(KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(24)).build());
+    }
+
+    @AfterAll
+    static void stop() {
+        PROXIES.close();
+    }
 
     @AfterEach
     void disconnect() {
@@ -92,6 +106,13 @@ final class LargeRecordReadersTest {
                 .build(DataGrpc.DataBlockingStub.class);
         Iterator<ReadResponse> session = grpc.readSession(readFrom(0).setUntil(3).build());
         try (Stream<String> events = get(0, "text/event-stream")) {
+            // The proxy disconnects a client that does not read while memory is scarce.
+            CompletableFuture<Void> eventsRead = CompletableFuture.runAsync(() -> {
+                Iterator<String> data = events.iterator();
+                for (int i = 0; i < 3; i++) {
+                    assertHasRecord(data, i, sizes.get(i));
+                }
+            });
             for (int i = 0; i < 3; i++) {
                 assertThat(produce(sizes.get(i), i == 1 ? headers : 0)).isEqualTo(Errors.NONE);
             }
@@ -99,10 +120,7 @@ final class LargeRecordReadersTest {
             session.forEachRemaining(response -> response.getRecordsList()
                     .forEach(record -> followed.add(record.getValue().size())));
             assertThat(followed).isEqualTo(sizes);
-            Iterator<String> data = events.iterator();
-            for (int i = 0; i < 3; i++) {
-                assertHasRecord(data, i, sizes.get(i));
-            }
+            eventsRead.get();
         }
 
         try (LogReader reader = daybook.openReader(topic)) {
