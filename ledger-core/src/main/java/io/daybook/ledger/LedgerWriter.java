@@ -254,4 +254,23 @@ public interface LedgerWriter {
     default CompletableFuture<Boolean> canAppend() {
         return CompletableFuture.completedFuture(true);
     }
+
+    /**
+     * Makes this writer retry its bookies for as long as the metadata store is unreachable, instead of failing after
+     * {@code client.quarantine}. The caller must limit the wait. Must be called on {@link #loop()}.
+     *
+     * @hidden
+     */
+    @Internal
+    default void outlastOutages() {}
+
+    /**
+     * Returns whether the connection to the metadata store is lost. Must be called on {@link #loop()}.
+     *
+     * @hidden
+     */
+    @Internal
+    default boolean isMetadataSuspended() {
+        return false;
+    }
 }

@@ -96,6 +96,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private boolean stopOnRefusal;
     // Whether an add has ever failed without a response. Until then, no entry can be suspected of being oversized.
     private boolean anyAddFailed;
+    private boolean outlastsOutages;
     // The first refusal, if stopOnRefusal is set.
     private volatile @Nullable LedgerException stoppedBy;
     private volatile LedgerMetadata metadata;
@@ -738,10 +739,15 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
+    public void outlastOutages() {
+        outlastsOutages = true;
+    }
+
+    @Override
     public boolean mayAwaitMembers() {
         boolean timeLeft = !members.hasRetriedFor(clientLoop.config().quarantine());
         return isMetadataSuspended()
-                ? timeLeft
+                ? timeLeft || outlastsOutages
                 : metadataUpdater.hadRecentOutage() || (timeLeft && metadataUpdater.checkForOutage());
     }
 

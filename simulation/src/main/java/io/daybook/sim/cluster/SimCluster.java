@@ -79,6 +79,14 @@ final class SimCluster {
 
     /** @param keepsStreams whether no proxy releases idle streams; otherwise some do after a second */
     SimCluster(SimWorld world, int clientLoops, boolean keepsStreams) {
+        this(
+                world,
+                clientLoops,
+                keepsStreams,
+                WriterConfig.DEFAULT.withReadGrace(Duration.ofSeconds(10)).withFencedDeleteDelay(Duration.ofSeconds(60)));
+    }
+
+    SimCluster(SimWorld world, int clientLoops, boolean keepsStreams, WriterConfig writers) {
         this.world = world;
         this.clientLoops = clientLoops;
         SimRandom random = world.random("cluster");
@@ -88,9 +96,7 @@ final class SimCluster {
                 ClusterLayout.init(installer.metaStore(), URI, installer.entropy(), installer.loop("main")));
         this.namespaceConfig = NamespaceConfig.builder()
                 .recordSegmentsMax(random.flip() ? 4 : StreamNodes.SEGMENTS_MAX)
-                .writer(WriterConfig.DEFAULT
-                        .withReadGrace(Duration.ofSeconds(10))
-                        .withFencedDeleteDelay(Duration.ofSeconds(60)))
+                .writer(writers)
                 .build();
         GcConfig gc = new GcConfig(Duration.ofSeconds(30), ABSENCE_CONFIRMATION);
         RepairConfig repair = RepairConfig.builder()

@@ -2,6 +2,7 @@ package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.ledger.Replication;
@@ -25,6 +26,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
@@ -194,6 +196,24 @@ class CutOffProxyTest {
                         .recoverIfOwnerless(world.await(client.open("s")).id())))
                 .isInstanceOf(StreamException.Unavailable.class)
                 .hasMessageContaining("cannot be recovered");
+    }
+
+    @Test
+    void repeatsAFailedRecoveryOfAReleasedSegmentOnlyAfterABackoff() {
+        releaseWithoutRecovery();
+        StreamId stream = world.await(client.open("s")).id();
+        cluster.bookies()
+                .forEach(bookie -> world.network().cutBoth("application", bookie.node().name()));
+        Throwable first = catchThrowable(() -> world.await(client.cache().recoverIfOwnerless(stream)));
+        world.network().healAll();
+
+        world.runFor(Duration.ofSeconds(14));
+        assertThatThrownBy(() -> world.await(client.cache().recoverIfOwnerless(stream)))
+                .hasMessage(first.getMessage());
+
+        world.runFor(Duration.ofSeconds(2));
+        world.await(client.cache().recoverIfOwnerless(stream));
+        assertThat(world.await(client.describe("s")).tail()).isEqualTo(2);
     }
 
     @Test

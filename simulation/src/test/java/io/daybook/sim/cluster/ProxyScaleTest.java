@@ -8,12 +8,15 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.memory.StreamMemory;
+import io.daybook.proxy.owned.Limits;
+import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.SimProxyLinks;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReaderOptions;
@@ -159,6 +162,32 @@ class ProxyScaleTest {
         assertThat(taken).isGreaterThan(40);
         assertThat(owned(proxy)).isBetween(1, 45);
         assertThat(world.await(proxy.streams().ownedNames())).contains("round3-29");
+    }
+
+    @Test
+    void checksALimitedNumberOfIdleStreamsAtATime() {
+        cluster = new SimCluster(world, 1, true);
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+        world.runFor(Duration.ofSeconds(15));
+        SimNode node = cluster.newNode("proxy");
+        SimCluster.Client client = world.await(cluster.connect(node));
+        SimProxyLinks links = new SimProxyLinks(world, world.random("links"), "proxy", address -> null, () -> true);
+        Duration idle = Duration.ofSeconds(4);
+        OwnedStreams proxy = new OwnedStreams(client.namespace(), Limits.idle(idle), "proxy", links, client.loops());
+        IntStream.range(0, 520)
+                .mapToObj(index -> client.namespace()
+                        .create("s" + index)
+                        .thenCompose(stream -> proxy.transfers().fetch(stream.name())))
+                .toList()
+                .forEach(world::await);
+        // All streams become idle at the same time.
+        node.pause(idle);
+        world.runFor(idle);
+
+        world.runFor(Duration.ofMillis(900));
+        assertThat(world.await(proxy.ownedNames())).hasSize(8);
+        world.runFor(Duration.ofSeconds(5));
+        assertThat(world.await(proxy.ownedNames())).isEmpty();
     }
 
     @Test

@@ -240,6 +240,24 @@ final class ProxyFailoverTest {
         assertThat(count("evictions")).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void countsTheEvictionOfAReturnedProxyUnlessItHadJustStarted(boolean justStarted) {
+        proxies.kill(THIRD);
+        proxies.restart(THIRD);
+        run(justStarted ? 20_000 : 40_000);
+        pause(THIRD, 3_000);
+        run(18_000);
+        assertThat(count("returns")).isOne();
+
+        // Leaves the decision to the proxy that has seen the eviction.
+        sim.network().cut(THIRD, SimWorld.METADATA);
+        pause(OWNER, 8_000);
+        run(3_000);
+
+        assertThat(proxies.isRegistered(OWNER)).isEqualTo(!justStarted);
+    }
+
     @Test
     void neverEvictsAProxyThatWouldNotReturn() {
         proxies.failureTimeout(Duration.ZERO);

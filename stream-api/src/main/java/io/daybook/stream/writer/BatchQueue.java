@@ -174,6 +174,12 @@ final class BatchQueue {
         return batch;
     }
 
+    /** Returns all batches, oldest first. The queue keeps them. */
+    List<PendingBatch> all() {
+        closeOpenBatch();
+        return List.copyOf(closedBatches());
+    }
+
     /** Removes and returns all batches. */
     List<PendingBatch> takeAll() {
         List<PendingBatch> all = new ArrayList<>();

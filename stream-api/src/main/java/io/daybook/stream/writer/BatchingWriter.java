@@ -17,6 +17,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.ControlRecord;
@@ -24,6 +25,7 @@ import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.TailState;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -115,7 +117,7 @@ final class BatchingWriter implements StreamWriter {
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
-        this.chain = new SegmentChain(env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onEnd);
+        this.chain = new SegmentChain(env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onOutage, this::onEnd);
         this.limits = new RecordLimits(env);
         this.leaders = new LeaderGuard(metadata);
         this.truncations = new OwnerTruncations(env, truncation);
@@ -402,6 +404,9 @@ final class BatchingWriter implements StreamWriter {
         if (refusal == null) {
             startClosing(seal);
             pump();
+            if (chain.isStalledByOutage()) {
+                chain.giveUp("it was closed while ZooKeeper and its bookies were unreachable", null);
+            }
         }
     }
 
@@ -852,6 +857,43 @@ final class BatchingWriter implements StreamWriter {
         }
         flushing = false;
         lingerExpired = false;
+    }
+
+    // ---- outages
+
+    /** Handles a timeout during a metadata outage. The writer stays open if it can, because no other could be opened. */
+    private void onOutage(String reason) {
+        drain();
+        // An ordered writer stops at its first failure. That of a system stream, whose name starts with a dot, has no
+        // application waiting for a timeout, so its requests keep waiting.
+        if (closing || !truncations.isIdle() || (ordered && !env.name().startsWith("."))) {
+            chain.giveUp(reason, null);
+        } else if (!ordered) {
+            timeOutRequests(reason);
+        }
+    }
+
+    /** Fails all requests in order. Records that have an offset stay queued, and are stored if the bookies return. */
+    private void timeOutRequests(String reason) {
+        // A proxy's clients should retry, but a direct client must not reopen the stream.
+        boolean isFinal = !NameWithdrawal.isOwnedByProxy(chain.knownMetadata());
+        String message = "a request to stream %s has timed out, since %s".formatted(env.name(), reason);
+        // All are collected first, because their callbacks can add requests.
+        List<AppendRequest> expired = new ArrayList<>();
+        chain.batchesInFlight().forEach(batch -> batch.expireRequests(expired));
+        batches.all().forEach(batch -> batch.expireRequests(expired));
+        for (AppendRequest request = queue.removeWaiting(); request != null; request = queue.removeWaiting()) {
+            request.refusal = new StreamException.Unavailable(Outcome.NOT_APPLIED, message, null, isFinal);
+            expired.add(request);
+        }
+        for (AppendRequest request : expired) {
+            StreamException failure = new StreamException.Unavailable(
+                    request.refusal == null ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, message, null, isFinal);
+            request.completeExceptionally(
+                    request.writesRecords()
+                            ? failure.of(new AppendAttempt(env.stream(), epoch(), request.firstOffset, request.count))
+                            : failure);
+        }
     }
 
     // ---- stopping

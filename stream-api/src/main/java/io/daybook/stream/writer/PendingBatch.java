@@ -335,6 +335,27 @@ final class PendingBatch {
         }
     }
 
+    /**
+     * Adds the requests to {@code into}, so that the caller can fail them although this batch may still be stored. The
+     * batch keeps only those whose records it has, because {@link #split} needs them.
+     */
+    void expireRequests(List<AppendRequest> into) {
+        AppendRequest request = first;
+        first = null;
+        last = null;
+        while (request != null) {
+            AppendRequest following = request.next;
+            request.next = null;
+            if (request.writesRecords()) {
+                addRequest(request);
+            }
+            if (!request.isDone()) {
+                into.add(request);
+            }
+            request = following;
+        }
+    }
+
     private @Nullable AppendRequest takeRequests() {
         AppendRequest chain = first;
         first = null;

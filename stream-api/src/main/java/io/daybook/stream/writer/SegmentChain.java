@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -103,6 +104,9 @@ final class SegmentChain implements OwnerLease.Listener {
     // Whether a repair has begun although the stream is deleted.
     private boolean deleted;
 
+    // Whether nothing has been stored since the last stall timeout.
+    private boolean stalled;
+
     // Whether closing also seals the stream.
     private boolean sealing;
     // The step to run when the end marker in flight is stored; null if there is no end marker in flight.
@@ -128,6 +132,8 @@ final class SegmentChain implements OwnerLease.Listener {
      *
      * @param hasUnsent returns whether batches are waiting to be sent
      * @param onCapacity called when it may have become possible to send another batch
+     * @param onOutage called at each timeout of a writer that could continue once its bookies respond, and that could not
+     *     be reopened. It receives the reason, and must {@link #giveUp} unless the writer is to wait.
      * @param onEnd called once when the chain has stopped and failed the batches in flight. Its arguments are a factory
      *     for the failures of later requests, and the failure of {@link BatchingWriter#closed} or null.
      */
@@ -137,6 +143,7 @@ final class SegmentChain implements OwnerLease.Listener {
             TailState tail,
             BooleanSupplier hasUnsent,
             Runnable onCapacity,
+            Consumer<String> onOutage,
             BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd) {
         this.env = env;
         this.loop = env.loop();
@@ -157,10 +164,7 @@ final class SegmentChain implements OwnerLease.Listener {
                 loop,
                 stallTimeout,
                 () -> hasUnsent.getAsBoolean() || inFlight() > 0 || !batchesToResend.isEmpty(),
-                () -> giveUp(
-                        "nothing could be stored for %s; check ZooKeeper and the bookies"
-                                .formatted(Durations.format(stallTimeout)),
-                        null));
+                () -> onStall(stallTimeout, onOutage));
         this.rollPausedUntil = loop.clock().nanos();
         this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated, this::onMetadataRead);
         env.binding().isLost(metadata);
@@ -202,6 +206,20 @@ final class SegmentChain implements OwnerLease.Listener {
     /** Returns the number of batches in flight. */
     int inFlight() {
         return current == null ? 0 : current.inFlight();
+    }
+
+    /** Returns the batches in flight, oldest first. The chain keeps them. */
+    List<PendingBatch> batchesInFlight() {
+        return segment().batchesInFlight();
+    }
+
+    /** Returns whether batches have waited for their bookies beyond the timeout, during a metadata outage and within the lease. */
+    boolean isStalledByOutage() {
+        return stalled
+                && (state == State.WRITING || state == State.ENDING)
+                && inFlight() > 0
+                && env.lease().isValid()
+                && segment().ledger().isMetadataSuspended();
     }
 
     /** Seals and sends a batch, and takes ownership of it. Requires {@link #canSend}. */
@@ -293,6 +311,8 @@ final class SegmentChain implements OwnerLease.Listener {
         SegmentWriter segment = new SegmentWriter(
                 env, next, committed(), watch.limits(), committedOffset, this::onStored, this::onFailed);
         next.ledger().onWritable(() -> loop.run(onCapacity));
+        // No repair could succeed during a metadata outage. The stall timer limits the wait.
+        next.ledger().outlastOutages();
         watchLedger(segment);
         successor = null;
         current = segment;
@@ -395,6 +415,7 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void onStored(SegmentWriter segment, PendingBatch batch) {
+        stalled = false;
         stalls.onProgress();
         if (!batch.header().control()) {
             // Records were stored, so the repair has succeeded.
@@ -411,6 +432,17 @@ final class SegmentChain implements OwnerLease.Listener {
                 repairDeadline = null;
             }
             closeIfIdle();
+        }
+    }
+
+    private void onStall(Duration timeout, Consumer<String> onOutage) {
+        String reason =
+                "nothing could be stored for %s; check ZooKeeper and the bookies".formatted(Durations.format(timeout));
+        stalled = true;
+        if (isStalledByOutage()) {
+            onOutage.accept(reason);
+        } else {
+            giveUp(reason, null);
         }
     }
 

@@ -391,6 +391,15 @@ final class SegmentWriter {
         return lastEntry;
     }
 
+    /** Returns the batches in flight, oldest first. */
+    List<PendingBatch> batchesInFlight() {
+        List<PendingBatch> all = new ArrayList<>(inFlight);
+        for (PendingBatch batch = oldest; batch != null; batch = batch.next) {
+            all.add(batch);
+        }
+        return all;
+    }
+
     /** Removes and returns the batches in flight, and ignores all later responses of the ledger. */
     List<PendingBatch> giveUp() {
         failed = true;

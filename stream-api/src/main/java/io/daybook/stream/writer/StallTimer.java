@@ -50,6 +50,9 @@ final class StallTimer {
         if (!hasWork.getAsBoolean()) {
             timer = null;
         } else if (++checksWithoutProgress > CHECKS_PER_TIMEOUT) {
+            // The writer may continue. Otherwise it stops this timer.
+            timer = null;
+            onWork();
             onStall.run();
         } else {
             timer = loop.schedule(intervalNanos, this::check);

@@ -19,11 +19,21 @@ import java.util.TreeSet;
 final class EvictionLimit {
     private static final Duration WINDOW = Duration.ofMinutes(1);
 
+    /** A proxy is slow for this long after it has registered, and has few streams that others could take. */
+    private static final Duration WARM_UP = Duration.ofSeconds(30);
+
     private final Clock clock;
     private final Map<String, Eviction> byAddress = new TreeMap<>();
     private List<Registration> registered = List.of();
 
-    private record Eviction(String instanceId, Deadline end) {}
+    private record Eviction(Registration evicted, Deadline end) {
+        /** A restarted proxy had really failed, and one that returns during its warm-up was only slow to start. */
+        boolean stillCounts(Registration current) {
+            boolean warmingUp =
+                    !evicted.onProbation() && current.createdMillis() - evicted.createdMillis() < WARM_UP.toMillis();
+            return evicted.instanceId().equals(current.instanceId()) && !warmingUp;
+        }
+    }
 
     EvictionLimit(Clock clock) {
         this.clock = clock;
@@ -34,11 +44,10 @@ final class EvictionLimit {
         ended.stream()
                 .filter(Registration::silent)
                 .forEach(each ->
-                        byAddress.put(each.address(), new Eviction(each.instanceId(), Deadline.after(clock, WINDOW))));
-        // A proxy that has been restarted since had really failed.
+                        byAddress.put(each.address(), new Eviction(each, Deadline.after(clock, WINDOW))));
         current.forEach(each -> byAddress.computeIfPresent(
                 each.address(),
-                (address, eviction) -> eviction.instanceId().equals(each.instanceId()) ? eviction : null));
+                (address, eviction) -> eviction.stillCounts(each) ? eviction : null));
         forgetExpired();
     }
 

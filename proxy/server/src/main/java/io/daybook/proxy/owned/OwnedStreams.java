@@ -381,7 +381,7 @@ public final class OwnedStreams implements AutoCloseable {
      * Starts a session for a caller that slows its client down. Its appends wait for space in full queues, and are not
      * delayed or rejected by rate limits. The caller must limit their memory.
      *
-     * @param pause is told during each call of {@link Appends#append} how long the client must pause, or zero
+     * @param pause receives, during each call of {@link Appends#append}, how long the client must pause, or zero
      * @param exempt says during each such call whether the append does not count towards the rate limits
      */
     public Appends openPacedSession(Target stream, Consumer<Duration> pause, BooleanSupplier exempt) {
@@ -436,7 +436,21 @@ public final class OwnedStreams implements AutoCloseable {
     /** Acquires a stream from any owner, and makes the caller its leader; see {@link WriterClaim#forClient}. */
     public CompletableFuture<Takeover> takeOver(Target stream, long expectedEpoch) {
         return identify(stream, 0)
+                .thenCompose(this::awaitMetadataIfOwned)
                 .thenCompose(target -> shards.get(loops.indexOf(target.id())).takeOver(target, expectedEpoch));
+    }
+
+    /** A takeover first closes this proxy's writer, which could not be opened again during a metadata outage. */
+    private CompletableFuture<Target> awaitMetadataIfOwned(Target target) {
+        return ownedIds.containsKey(target.name())
+                ? namespace
+                        .find(new StreamId(target.id()))
+                        .thenApply(found -> target)
+                        // The takeover itself reports a missing stream.
+                        .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Unavailable
+                                ? CompletableFuture.failedFuture(failure)
+                                : CompletableFuture.completedFuture(target))
+                : CompletableFuture.completedFuture(target);
     }
 
     /** Seals a stream, which permanently prevents further appends. */

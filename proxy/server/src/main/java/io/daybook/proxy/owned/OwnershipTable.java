@@ -267,7 +267,7 @@ final class OwnershipTable {
         stream.acquiredNanos = loop.clock().nanos();
         stream.lastUsedNanos = stream.acquiredNanos;
         stream.idleCheckNanos = stream.acquiredNanos;
-        writer.onReleaseRequested(() -> loop.run(() -> releaseIfIdle(stream, YIELD_IDLE_TIME)));
+        writer.onReleaseRequested(() -> loop.run(() -> onReleaseRequested(stream)));
         writer.onNameLost(() -> release(stream));
         runWaiters(stream);
         loop.adopt(writer.closed()).onComplete(ended -> onWriterEnded(stream), lost -> {
@@ -280,6 +280,12 @@ final class OwnershipTable {
             release(stream);
         } else if (draining && stream.state == State.OWNED) {
             handOver(stream, placement.othersFor(stream.name));
+        }
+    }
+
+    private void onReleaseRequested(OwnedStream stream) {
+        if (isIdle(stream, YIELD_IDLE_TIME) && !checking.contains(stream)) {
+            releaseUnlessOutage(stream, YIELD_IDLE_TIME);
         }
     }
 

@@ -1,0 +1,226 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.service.Appended;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import io.daybook.stream.writer.WriterConfig;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A writer outlasts outages in which no other could replace it. Three bookies, default timeouts, simulated time. */
+class WriterOutageTest {
+    private static final Duration BEYOND_TIMEOUT = Duration.ofSeconds(160);
+    private static final Duration RECONNECT = Duration.ofSeconds(10);
+    private static final LogRecord RECORD = LogRecord.of("record");
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world, 1, true, WriterConfig.DEFAULT);
+    private final ClusterProxy proxy = cluster.proxies().get(0);
+    private final Namespace client =
+            world.await(cluster.connect(cluster.newNode("client"))).namespace();
+
+    @BeforeEach
+    void keepThreeBookies() {
+        cluster.bookies().stream().skip(3).forEach(bookie -> bookie.node().kill());
+        cluster.proxies().forEach(each -> each.restartWithFailureTimeout(Duration.ofSeconds(2)));
+        world.runFor(Duration.ofSeconds(15));
+        world.await(client.create("s"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void completesAWaitingAppendWhenTheBookiesReturn(boolean paused) {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        Duration length = Duration.ofSeconds(100);
+        if (paused) {
+            world.metadata().outage(true);
+            cluster.bookies().subList(0, 2).forEach(bookie -> bookie.node().pause(length));
+        } else {
+            isolate("client");
+        }
+        CompletableFuture<AppendResult> append = writer.append(RECORD);
+        world.runFor(length);
+        world.network().healAll();
+
+        assertThat(within(RECONNECT, append).firstOffset()).isOne();
+    }
+
+    @Test
+    void timesAppendsOutAndContinuesAfterThem() {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        isolate("client");
+        List<CompletableFuture<AppendResult>> appends = Stream.generate(() -> {
+                    world.runFor(Duration.ofMillis(10));
+                    return writer.append(RECORD);
+                })
+                .limit(50)
+                .toList();
+        appends.forEach(this::awaitTimeout);
+        StreamException last = awaitTimeout(writer.append(RECORD));
+        world.network().healAll();
+
+        assertThat(within(RECONNECT, writer.append(RECORD)).firstOffset()).isEqualTo(52);
+        world.metadata().outage(false);
+        world.runFor(RECONNECT);
+        assertThat(world.await(writer.resolve(last.attempt())).orElseThrow().firstOffset())
+                .isEqualTo(51);
+        world.await(writer.close());
+    }
+
+    /** The other proxy reaches the bookies, but cannot take the stream. */
+    @Test
+    void storesARetryThroughAProxyOnce() {
+        ownAtProxy();
+        isolate(proxy.address());
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThat(awaitTimeout(appendAtProxy(1)).isFinal()).isFalse();
+        }
+        assertThat(proxy.streams().transfers().isDraining()).isFalse();
+        world.network().healAll();
+
+        assertThat(within(RECONNECT, appendAtProxy(1)).result().firstOffset()).isOne();
+        assertThat(within(RECONNECT, appendAtProxy(2)).result().firstOffset()).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ordered", "closed", "expired"})
+    void stopsAfterATimeoutIfItIs(String reason) {
+        StreamWriter writer = open(WriterOptions.DEFAULT.withOrdered(reason.equals("ordered")));
+        isolate("client");
+        awaitTimeout(writer.append(RECORD));
+
+        CompletableFuture<Void> end = reason.equals("closed") ? writer.close() : writer.closed();
+
+        Duration limit = reason.equals("expired") ? WriterConfig.DEFAULT.ownerLease() : Duration.ofSeconds(1);
+        assertThatThrownBy(() -> within(limit, end)).isInstanceOf(StreamException.Unavailable.class);
+    }
+
+    @Test
+    void keepsTheAppendsOfASystemStreamWaiting() {
+        LogStream stream = world.await(client.systemStreams().openOrCreate(".state", StreamConfig.DEFAULT));
+        StreamWriter writer = world.await(stream.openWriter(WriterOptions.DEFAULT.withOrdered(true)));
+        world.await(writer.append(RECORD));
+        isolate("client");
+        CompletableFuture<AppendResult> append = writer.append(RECORD);
+        world.runFor(BEYOND_TIMEOUT);
+        world.network().healAll();
+
+        assertThat(within(RECONNECT, append).firstOffset()).isOne();
+    }
+
+    @Test
+    void warnsOnceForEachExpiryOfItsLease() {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        cluster.proxies().forEach(each -> each.node().kill());
+        ByteArrayOutputStream logged = new ByteArrayOutputStream();
+        PrintStream original = System.err;
+        System.setErr(new PrintStream(logged, true, StandardCharsets.UTF_8));
+        try {
+            for (int expiries = 1; expiries <= 2; expiries++) {
+                world.metadata().outage(true);
+                world.runFor(WriterConfig.DEFAULT.ownerLease());
+                CompletableFuture<AppendResult> first = writer.append(RECORD);
+                world.runFor(RECONNECT);
+                CompletableFuture<AppendResult> second = writer.append(RECORD);
+                world.runFor(RECONNECT);
+                assertThat(first).isNotDone();
+                assertThat(logged.toString(StandardCharsets.UTF_8).lines())
+                        .filteredOn(line -> line.contains("stream=s acknowledges no appends"))
+                        .hasSize(expiries);
+                world.metadata().outage(false);
+                world.await(second);
+            }
+        } finally {
+            System.setErr(original);
+        }
+    }
+
+    @Test
+    void keepsAStreamThatADirectWriterCouldNotAppendTo() {
+        ownAtProxy();
+        cluster.bookies().get(0).node().kill();
+        world.runFor(Duration.ofSeconds(2));
+
+        assertThatThrownBy(() -> world.await(client.openWriter("s"))).isInstanceOf(StreamException.Owned.class);
+        within(RECONNECT, appendAtProxy(1));
+
+        cluster.bookies().get(0).node().restart();
+        world.runFor(Duration.ofSeconds(30));
+        open(WriterOptions.DEFAULT);
+    }
+
+    @Test
+    void keepsAStreamThatAClientCannotTakeOver() {
+        ownAtProxy();
+        StreamInfo stream = world.await(client.describe("s"));
+        Target target = Target.named("s").withId(stream.id().value());
+        world.metadata().outage(true);
+
+        assertThatThrownBy(() -> world.await(proxy.streams().takeOver(target, stream.epoch())))
+                .isInstanceOf(StreamException.Unavailable.class);
+        within(RECONNECT, appendAtProxy(1));
+    }
+
+    private StreamWriter open(WriterOptions options) {
+        StreamWriter writer = world.await(client.openWriter("s", options));
+        world.await(writer.append(RECORD));
+        return writer;
+    }
+
+    private void ownAtProxy() {
+        world.await(proxy.streams().transfers().fetch("s"));
+        world.await(appendAtProxy(0));
+    }
+
+    private CompletableFuture<Appended> appendAtProxy(long sequence) {
+        AppendOptions options = AppendOptions.DEFAULT.withProducer(new ProducerSequence(1, 0, sequence));
+        return proxy.service()
+                .writes()
+                .append(Caller.unrestricted("client"), StreamRef.named("s"), List.of(RECORD), options);
+    }
+
+    private void isolate(String node) {
+        world.metadata().outage(true);
+        cluster.bookies()
+                .forEach(bookie -> world.network().cutBoth(node, bookie.node().name()));
+    }
+
+    private StreamException.Unavailable awaitTimeout(CompletableFuture<?> append) {
+        StreamException.Unavailable failure =
+                catchThrowableOfType(StreamException.Unavailable.class, () -> within(BEYOND_TIMEOUT, append));
+        assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN);
+        return failure;
+    }
+
+    private <T> T within(Duration limit, CompletableFuture<T> result) {
+        assertThat(world.runUntil(result::isDone, limit)).as("completes in time").isTrue();
+        return world.await(result);
+    }
+}
