@@ -26,6 +26,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -92,6 +93,28 @@ class WriterOutageTest {
         assertThat(world.await(writer.resolve(last.attempt())).orElseThrow().firstOffset())
                 .isEqualTo(51);
         world.await(writer.close());
+    }
+
+    @Test
+    void neverStoresAppendsThatTimedOutWaitingForSpace() {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        isolate("client");
+        List<LogRecord> large = List.of(LogRecord.of(new byte[500_000]));
+        List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
+        do {
+            appends.add(writer.append(large, AppendOptions.DEFAULT.withMayWait(true)));
+            world.runFor(Duration.ofMillis(10));
+        } while (writer.assignedTail() > appends.size());
+        CompletableFuture<AppendResult> waiting = appends.remove(appends.size() - 1);
+
+        appends.forEach(this::awaitTimeout);
+        assertThatThrownBy(() -> world.await(waiting))
+                .isInstanceOfSatisfying(
+                        StreamException.Unavailable.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+        world.network().healAll();
+
+        assertThat(world.await(writer.barrier())).isEqualTo(1 + appends.size());
     }
 
     /** The other proxy reaches the bookies, but cannot take the stream. */
