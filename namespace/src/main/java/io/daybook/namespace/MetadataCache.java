@@ -86,6 +86,12 @@ public interface MetadataCache {
     /** Returns whether {@link Listener#onStreamChanged} reports every change. An old ZooKeeper cannot do that. */
     boolean reportsAllChanges();
 
+    /** Returns whether the connection that reports changes is known to be lost. */
+    boolean areEventsInterrupted();
+
+    /** Completes when the listeners have received the changes before this call, except those that are never reported. */
+    CompletableFuture<Void> awaitEvents();
+
     /** Calls {@code listener} on the main loop until the namespace or the result is closed. */
     ProcessRegistry.Subscription subscribe(Listener listener);
 

@@ -21,6 +21,7 @@ import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.reader.StreamCache;
 import io.daybook.stream.reader.StreamCache.Snapshot;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -192,6 +193,16 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     @Override
     public boolean reportsAllChanges() {
         return events.isComplete();
+    }
+
+    @Override
+    public boolean areEventsInterrupted() {
+        return events.isInterrupted();
+    }
+
+    @Override
+    public CompletableFuture<Void> awaitEvents() {
+        return lifecycle.call(() -> components.streams().awaitEvents(Duration.ZERO, components.loop()).thenRun(() -> {}));
     }
 
     @Override

@@ -113,6 +113,11 @@ public final class NamespaceEvents implements AutoCloseable {
         return isCovered(layout.streams());
     }
 
+    /** Returns whether changes of streams are being missed because the connection is lost. */
+    public boolean isInterrupted() {
+        return store.eventEpoch(layout.streams() + "/") == MetaStore.EVENTS_INTERRUPTED;
+    }
+
     private boolean isCovered(String root) {
         return store.eventEpoch(root + "/") != MetaStore.NO_EVENTS;
     }

@@ -1,6 +1,8 @@
 package io.daybook.proxy.grpc;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.UnknownFieldSet;
+import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.proto.DrainRequest;
 import io.daybook.proxy.proto.GiveRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
@@ -45,8 +47,15 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
                                 (result, canStore) -> PingResponse.newBuilder()
                                         .setInstanceId(result.instanceId())
                                         .setStalled(result.stalled())
+                                        .setUnknownFields(changes(result))
                                         .setCanStore(canStore)),
                 PingResponse.Builder::build);
+    }
+
+    private static UnknownFieldSet changes(PingResult result) {
+        return UnknownFieldSet.newBuilder()
+                .addField(PingResult.CHANGES_FIELD, UnknownFieldSet.Field.newBuilder().addVarint(result.changes()).build())
+                .build();
     }
 
     @Override

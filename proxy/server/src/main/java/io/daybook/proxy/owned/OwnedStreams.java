@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequest;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
@@ -31,9 +32,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -77,6 +80,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final List<ProcessRegistry.Subscription> subscriptions;
     private volatile @Nullable FailureDetector detector;
     private volatile @Nullable CutOffDetector cutOffDetector;
+    private final AtomicLong notifications = new AtomicLong(1);
     private final Map<String, Long> ownedIds = new ConcurrentHashMap<>();
 
     /** Creates a service that runs on one loop, and starts its background tasks. */
@@ -140,11 +144,23 @@ public final class OwnedStreams implements AutoCloseable {
             return main.completed(null);
         });
         registered.addListener((current, ended) -> {
+            notifications.incrementAndGet();
             placement.onRegistrationsChanged();
             waits.onRegistrationsChanged();
         });
+        MetadataCache.Listener counter = new MetadataCache.Listener() {
+            @Override
+            public void onStreamChanged(StreamId id) {
+                notifications.incrementAndGet();
+            }
+
+            @Override
+            public void onUnknownChanges() {
+                notifications.incrementAndGet();
+            }
+        };
         this.subscriptions =
-                List.of(cache.subscribe(waits), namespace.registry().subscribe(Redirects::isProxy, registered::update));
+                List.of(cache.subscribe(waits), cache.subscribe(counter), namespace.registry().subscribe(Redirects::isProxy, registered::update));
         readerRecovery.start();
         balancer.start();
         countBalancer.start();
@@ -289,7 +305,19 @@ public final class OwnedStreams implements AutoCloseable {
     /** Returns the response to a ping, without waiting for any loop. */
     public PingResult ping() {
         FailureDetector running = detector;
-        return new PingResult(namespace.registry().instanceId(), running != null && running.isStalled());
+        return new PingResult(namespace.registry().instanceId(), running != null && running.isStalled(), notifications.get() + tables.acquisitions());
+    }
+
+    /** Returns whether a proxy is registered at another address. */
+    public boolean hasOthers() {
+        Set<String> addresses = registered.addresses();
+        return addresses.size() > (addresses.contains(self) ? 1 : 0);
+    }
+
+    /** Pings the other registered proxies. Completes on the main loop, with the results in the order of their addresses. */
+    public Promise<List<PingResult>> pingOthers() {
+        List<String> others = registered.addresses().stream().filter(address -> !address.equals(self)).toList();
+        return Async.map(loops.of(0), others, Integer.MAX_VALUE, proxies::ping);
     }
 
     /** Returns the outcome of a call to another proxy, or Unavailable with an unknown outcome as soon as its registration has ended. */

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +74,9 @@ final class OwnershipTable {
 
     private long measuredNanos;
     private long bytesPerSecond;
+
+    /** The number of writers that have been opened. Any thread may read it. */
+    final AtomicLong acquisitions = new AtomicLong();
 
     // The numbers of requests that the writers have received and completed.
     long startedRequests;
@@ -262,6 +266,7 @@ final class OwnershipTable {
     private void onOpened(OwnedStream stream, StreamWriter writer) {
         stream.state = State.OWNED;
         byId.put(stream.id, stream);
+        acquisitions.incrementAndGet();
         ownedIds.put(stream.name, stream.id);
         stream.writer = writer;
         stream.acquiredNanos = loop.clock().nanos();

@@ -43,6 +43,10 @@ final class OwnershipTables {
         all.forEach(table -> table.loop().run(() -> action.accept(table)));
     }
 
+    long acquisitions() {
+        return all.stream().mapToLong(table -> table.acquisitions.get()).sum();
+    }
+
     /** Returns the state of this proxy, with the load that was last measured. */
     Promise<ProxyState> state() {
         return collect(table -> List.of(table.state()))

@@ -160,7 +160,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                                 address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response)),
                         executor)
                 .whenComplete((response, failure) -> pinged = true)
-                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled()))
+                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled(), changes(response)))
                 .exceptionallyCompose(failure -> isRefusal(failure)
                         ? CompletableFuture.completedFuture(PingResult.REFUSED)
                         : CompletableFuture.failedFuture(failure));
@@ -172,6 +172,11 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         return this.<PingResponse>callProxiesService(
                         address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response))
                 .thenApply(PingResponse::getCanStore);
+    }
+
+    private static long changes(PingResponse response) {
+        List<Long> values = response.getUnknownFields().getField(PingResult.CHANGES_FIELD).getVarintList();
+        return values.isEmpty() ? 0 : values.get(0);
     }
 
     private static boolean isRefusal(Throwable thrown) {

@@ -9,6 +9,7 @@ record FetchComponents(
         PartitionStreams streams,
         LatestOffsets latest,
         HighWatermarks watermarks,
+        OwnerCheck owners,
         ReadOperations reads,
         MemoryBudget responses,
         MemoryBudget readers,

@@ -25,9 +25,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds, for every fetch, an offset after all acknowledged records of a stream. The tail that readers see is not enough,
@@ -42,9 +45,17 @@ import org.jspecify.annotations.Nullable;
  * its owner has failed         the open segment is recovered
  * </pre>
  *
+ * <p>These rules need the current owner, which an {@link OwnerCheck} confirms for all streams together. If it cannot,
+ * the bookies confirm the owner of an open segment, and the offset of any other stream is unknown.
+ *
  * <p>Thread safety: thread-safe. The lanes are guarded by a lock, because the loops of all streams use them.
  */
 final class HighWatermarks implements MetadataCache.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(HighWatermarks.class);
+
+    /** How long a new reader or ListOffsets waits for the metadata of an idle stream that is being fetched. */
+    private static final Duration IDLE_LOOKUP_TIMEOUT = Duration.ofSeconds(1);
+
     /** How long a description is used if the metadata store does not report all changes. */
     private static final long UNWATCHED_AGE_NANOS = 1_000_000_000;
 
@@ -65,15 +76,16 @@ final class HighWatermarks implements MetadataCache.Listener {
     private final StreamService service;
     private final LatestOffsets latest;
     private final Map<StreamId, Watermark> watched = new ConcurrentHashMap<>();
-    private final AtomicLong unknownChanges = new AtomicLong();
+    private final OwnerCheck owners;
     private final ArrayDeque<CompletableFuture<?>> lanes =
             new ArrayDeque<>(Collections.nCopies(LANES, CompletableFuture.completedFuture(true)));
 
     /** A description of a stream, with the numbers of reported changes and the time at which it was requested. */
-    private record Description(StreamInfo info, boolean conclusive, long changes, long unknownChanges, long nanos) {}
+    private record Description(StreamInfo info, boolean conclusive, long changes, long gaps, long nanos) {}
 
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
-    HighWatermarks(ProxyComponents components, StreamService service, LatestOffsets latest) {
+    HighWatermarks(ProxyComponents components, StreamService service, LatestOffsets latest, OwnerCheck owners) {
+        this.owners = owners;
         this.components = components;
         this.metadata = components.namespace().cache();
         this.service = service;
@@ -97,9 +109,21 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
     }
 
-    @Override
-    public void onUnknownChanges() {
-        unknownChanges.incrementAndGet();
+    /**
+     * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives the
+     * result from its last description. Only the metadata store can describe a stream without an open segment.
+     */
+    <T> CompletableFuture<T> orLastKnown(LogStream stream, CompletableFuture<T> lookup, Function<StreamInfo, T> derive) {
+        Watermark watermark = watched.get(stream.id());
+        Description known = watermark == null ? null : watermark.last;
+        if (watermark == null || known == null || !LatestOffsets.hasEnded(known.info())) {
+            return lookup;
+        }
+        return Async.withTimeout(watermark.loop, IDLE_LOOKUP_TIMEOUT, "describing a stream", lookup)
+                .recoverWith(TimeoutException.class, slow -> owners.check()
+                        .thenCompose(confirmed -> confirmed && watermark.isSettled(known)
+                                ? CompletableFuture.completedFuture(derive.apply(known.info()))
+                                : lookup));
     }
 
     /** Returns the start of a turn in the next lane. The turn lasts until {@code end} completes. */
@@ -113,6 +137,7 @@ final class HighWatermarks implements MetadataCache.Listener {
         private final LogStream stream;
         private final Loop loop;
         private final SharedRequest<Long> queries;
+        private final SharedRequest<Long> ownerQueries;
         private final AtomicInteger users = new AtomicInteger();
         private final AtomicLong changes = new AtomicLong();
         private volatile @Nullable Description last;
@@ -124,49 +149,83 @@ final class HighWatermarks implements MetadataCache.Listener {
             this.stream = stream;
             this.loop = components.loop(stream.id());
             this.queries = new SharedRequest<>(() -> resolve(TRANSITION_CHECKS_MAX), loop);
+            this.ownerQueries = new SharedRequest<>(this::confirmOwnerAndResolve, loop);
         }
 
         /** Describes the stream, and keeps the result for {@link #peek}. */
         CompletableFuture<StreamInfo> describe() {
             long changesBefore = changes.get();
-            long unknownBefore = unknownChanges.get();
+            long gapsBefore = owners.gaps();
             long now = loop.clock().nanos();
             return service.reads().describe(stream).thenApply(info -> {
-                last = new Description(info, isConclusive(info), changesBefore, unknownBefore, now);
+                last = new Description(info, isConclusive(info), changesBefore, gapsBefore, now);
                 return info;
             });
         }
 
-        /** Returns the offset if it is known without a request. */
-        OptionalLong peek() {
+        /**
+         * Returns the offset if it is known without a request.
+         *
+         * @param ownersConfirmed the result of the fetch's {@link OwnerCheck}
+         */
+        OptionalLong peek(boolean ownersConfirmed) {
+            return knowsOwner(ownersConfirmed) ? knownOffset() : OptionalLong.empty();
+        }
+
+        /** Finds an offset after the records that were acknowledged before the fetch's {@link OwnerCheck}. */
+        CompletableFuture<Long> query(boolean ownersConfirmed) {
+            return Async.on(loop, knowsOwner(ownersConfirmed) ? queries::next : ownerQueries::next);
+        }
+
+        private boolean knowsOwner(boolean ownersConfirmed) {
+            return ownersConfirmed && (!owners.isIsolated() || isIdle());
+        }
+
+        private boolean isIdle() {
             Description known = last;
-            OptionalLong own = components
-                    .owned()
-                    .acknowledgedTail(
-                            known == null ? stream.name() : known.info().name(), stream.id());
-            return own.isEmpty() && known != null && isSettled(known) && (recheckOverdue || isCurrent(known))
+            return known != null && known.changes() == changes.get() && LatestOffsets.hasEnded(known.info());
+        }
+
+        private Promise<Long> confirmOwnerAndResolve() {
+            return isIdle()
+                    ? loop.adopt(owners.confirm()).thenCompose(confirmed -> resolve(TRANSITION_CHECKS_MAX))
+                    : loop.<StreamInfo>adopt(describe()).thenCompose(info -> askOwner(info, TRANSITION_CHECKS_MAX));
+        }
+
+        private OptionalLong knownOffset() {
+            Description known = last;
+            if (known == null || !isUnchanged(known)) {
+                return OptionalLong.empty();
+            }
+            OptionalLong own = ownTail(known.info());
+            return own.isEmpty() && known.conclusive() && (recheckOverdue || isCurrent(known))
                     ? OptionalLong.of(known.info().tail())
                     : own;
         }
 
-        /** Finds an offset after the records that were acknowledged before this call. */
-        CompletableFuture<Long> query() {
-            return Async.on(loop, queries::next);
+        /** The description must name this proxy, because a writer notices a takeover late. */
+        private OptionalLong ownTail(StreamInfo info) {
+            OptionalLong own = components.owned().acknowledgedTail(info.name(), stream.id());
+            return isSelf(info.owner()) && own.orElse(-1) >= info.tail() ? own : OptionalLong.empty();
+        }
+
+        private boolean isUnchanged(Description known) {
+            return known.changes() == changes.get() && owners.covers(known.gaps());
         }
 
         /** Returns whether a description has the offset, unless a change was missed. */
         private boolean isSettled(Description known) {
-            return known.conclusive() && known.changes() == changes.get();
+            return known.conclusive() && isUnchanged(known);
         }
 
         private boolean isCurrent(Description known) {
             return known.changes() == changes.get()
-                    && known.unknownChanges() == unknownChanges.get()
+                    && known.gaps() == owners.gaps()
                     && (metadata.reportsAllChanges() || loop.clock().nanos() - known.nanos() < UNWATCHED_AGE_NANOS);
         }
 
         private Promise<Long> resolve(int checksLeft) {
-            OptionalLong offset = peek();
+            OptionalLong offset = knownOffset();
             if (offset.isPresent()) {
                 return loop.completed(offset.getAsLong());
             }
@@ -179,30 +238,33 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         /**
-         * Looks for missed changes. While the metadata store is slow, the last description applies, as during an outage.
-         * Every idle partition would otherwise have an error, for which some clients discard the whole response.
+         * Looks for changes that no proxy has seen. While the metadata store is slow, the last description applies, as
+         * during an outage.
          */
         private Promise<StreamInfo> recheck(Description known) {
             Promise<StreamInfo> fresh = loop.adopt(describe());
             return Async.withTimeout(loop, RECHECK_TIMEOUT, "describing a stream", fresh.copy())
                     .recover(TimeoutException.class, slow -> {
                         recheckOverdue = true;
-                        fresh.onComplete(info -> recheckOverdue = false, failure -> recheckOverdue = false);
+                        fresh.onComplete(info -> recheckOverdue = false, failure -> {
+                            recheckOverdue = false;
+                            LOG.debug("cannot check stream {} for missed changes: {}", stream.name(), failure.getMessage());
+                        });
                         return known.info();
                     });
         }
 
         private Promise<Long> askOwner(StreamInfo info, int checksLeft) {
             StreamOwner owner = info.owner();
-            if (isConclusive(info)) {
-                return loop.completed(info.tail());
+            OptionalLong own = ownTail(info);
+            if (own.isPresent() || isConclusive(info)) {
+                return loop.completed(own.orElse(info.tail()));
             }
             if (owner == null) {
                 // The stream is not acquired, because a direct writer may return to it.
                 return inLane(() -> metadata.recoverIfOwnerless(stream.id()).thenCompose(done -> latestOffset()));
             }
-            boolean self =
-                    owner.instanceId().equals(components.namespace().registry().instanceId());
+            boolean self = isSelf(owner);
             if (self && checksLeft > 0) {
                 // The writer is opening or closing. A barrier would acquire a stream again that is being released.
                 return Async.delay(loop, TRANSITION_BACKOFF).thenCompose(due -> resolve(checksLeft - 1));
@@ -228,7 +290,7 @@ final class HighWatermarks implements MetadataCache.Listener {
                 if (users.get() == 0) {
                     throw new KafkaStorageException("the partition is no longer being fetched");
                 }
-                OptionalLong offset = peek();
+                OptionalLong offset = knownOffset();
                 return offset.isPresent() ? loop.completed(offset.getAsLong()) : loop.<Long>adopt(request.get());
             });
             enqueue(started.thenCompose(turn -> Async.withTimeout(loop, LANE_TIMEOUT, "a recovery", result.copy())))
@@ -242,8 +304,16 @@ final class HighWatermarks implements MetadataCache.Listener {
     }
 
     /** Returns whether no proxy can know of later records. */
-    private static boolean isConclusive(StreamInfo info) {
+    private boolean isConclusive(StreamInfo info) {
         StreamOwner owner = info.owner();
-        return LatestOffsets.hasEnded(info) || (owner != null && !Redirects.isProxy(owner.address()));
+        if (info.sealed() || (owner != null && !Redirects.isProxy(owner.address()))) {
+            return true;
+        }
+        // An owner without a segment can start one at any time.
+        return LatestOffsets.hasEnded(info) && (owner == null || isSelf(owner) || !components.owned().isRunning(owner));
+    }
+
+    private boolean isSelf(@Nullable StreamOwner owner) {
+        return owner != null && owner.instanceId().equals(components.namespace().registry().instanceId());
     }
 }

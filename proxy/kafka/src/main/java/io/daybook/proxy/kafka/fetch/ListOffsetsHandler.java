@@ -9,6 +9,7 @@ import io.daybook.proxy.kafka.fetch.TimestampSearch.Found;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.Action;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,9 +44,11 @@ final class ListOffsetsHandler implements ApiHandler {
 
     private final PartitionStreams streams;
     private final LatestOffsets latest;
+    private final HighWatermarks watermarks;
     private final ProxyComponents components;
 
-    ListOffsetsHandler(PartitionStreams streams, LatestOffsets latest, ProxyComponents components) {
+    ListOffsetsHandler(PartitionStreams streams, LatestOffsets latest, HighWatermarks watermarks, ProxyComponents components) {
+        this.watermarks = watermarks;
         this.streams = streams;
         this.latest = latest;
         this.components = components;
@@ -94,10 +97,10 @@ final class ListOffsetsHandler implements ApiHandler {
         }
         if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
-            return streams.describe(stream).thenApply(info -> Found.withoutTime(info.head()));
+            return watermarks.orLastKnown(stream, streams.describe(stream), info -> info).thenApply(info -> Found.withoutTime(info.head()));
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return latest.find(stream).thenApply(end -> Found.withoutTime(end.offset()));
+            return watermarks.orLastKnown(stream, latest.find(stream).thenApply(LatestOffsets.Latest::offset), StreamInfo::tail).thenApply(Found::withoutTime);
         }
         if (timestamp < 0 && timestamp != ListOffsetsRequest.MAX_TIMESTAMP) {
             // The remaining special timestamps concern tiered storage.

@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +95,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private boolean awaitsPosition;
     private boolean servedInTurn;
     private boolean wasLeader;
+    private boolean createTimeOnly;
 
     /** A follower of the stream, and the state of its reads. */
     private static final class Source {
@@ -145,7 +147,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // ---- locating the position
 
     private void locate(long sinceNanos) {
-        whenDone(watermark.describe(), info -> {
+        whenDone(components.watermarks().orLastKnown(stream, watermark.describe(), known -> known), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
             if (buffer.position() < head) {
@@ -385,8 +387,8 @@ final class PartitionReader implements CatchUpTurns.Holder {
         return isConfirmed() ? 0 : Math.max(0, timeoutNanos - check.waitedNanos());
     }
 
-    private void confirm() {
-        OptionalLong acknowledged = check.poll();
+    private void confirm(boolean ownersConfirmed) {
+        OptionalLong acknowledged = check.poll(ownersConfirmed);
         if (acknowledged.isPresent()) {
             Source current = source;
             long readable = current == null
@@ -409,6 +411,11 @@ final class PartitionReader implements CatchUpTurns.Holder {
     /** Returns whether the first check of the position is still running. */
     boolean isLocating() {
         return state == State.LOCATING && !awaitsPosition;
+    }
+
+    /** Sets whether batches have the type CreateTime even if none of their records has an event time. */
+    void setCreateTimeOnly(boolean next) {
+        createTimeOnly = next;
     }
 
     /** Reports that this proxy is the partition's leader. */
@@ -438,15 +445,15 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets and the error for the current fetch. */
-    void refresh() {
+    /** Updates the offsets and the error for the current fetch, given the result of its {@link OwnerCheck}. */
+    void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.
         if (state == State.FOLLOWING && buffer.position() < head) {
             fail(new OffsetOutOfRangeException("the offset has been truncated"));
         }
         if (tail >= 0 && !isConfirmed() && error() == Errors.NONE) {
-            confirm();
+            confirm(ownersConfirmed);
         }
         if (isIncomplete()) {
             // Memory may no longer be scarce.
@@ -463,6 +470,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
     MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         try {
             MemoryRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
+            if (createTimeOnly) {
+                records.batches().forEach(batch -> batch.setMaxTimestamp(TimestampType.CREATE_TIME, batch.maxTimestamp()));
+            }
             servedInTurn |= records.sizeInBytes() > 0;
             readAhead();
             return records;

@@ -128,6 +128,7 @@ final class PendingFetch {
     private final Map<FetchTarget, Slot> slots = new LinkedHashMap<>();
     private final List<Slot> ranked;
     private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> ownersConfirmed;
     private @Nullable ScheduledFuture<?> timer;
     private long timerNanos;
 
@@ -149,6 +150,7 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
+        this.ownersConfirmed = components.owners().check();
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
@@ -185,7 +187,11 @@ final class PendingFetch {
             for (Slot slot : ranked) {
                 findReader(slot, lookups.computeIfAbsent(slot.target.topic(), this::lookUp));
             }
-            check();
+            if (ownersConfirmed.isDone()) {
+                check();
+            } else {
+                ownersConfirmed.whenComplete((confirmed, failure) -> executor.execute(() -> step(this::check)));
+            }
         });
     }
 
@@ -219,6 +225,8 @@ final class PendingFetch {
                     || !current.partition().equals(partition)) {
                 use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
+            Objects.requireNonNull(slot.reader)
+                    .setCreateTimeOnly(topic.config().eventTimes() && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
             redirectIfMoved(slot, topic.partitions().get(partition.partition()));
         } catch (UnknownTopicOrPartitionException noSuchPartition) {
             refuse(slot, Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -276,10 +284,13 @@ final class PendingFetch {
     }
 
     private void check() {
+        if (!ownersConfirmed.isDone()) {
+            return;
+        }
         long bytes = 0;
         for (Slot slot : ranked) {
             if (slot.reader != null) {
-                slot.reader.refresh();
+                slot.reader.refresh(ownersConfirmed.join());
             }
             bytes += slot.availableBytes();
         }

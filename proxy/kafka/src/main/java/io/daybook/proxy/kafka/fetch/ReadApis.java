@@ -18,15 +18,17 @@ public final class ReadApis {
 
     private ReadApis() {}
 
-    /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}. */
-    public static void register(
+    /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}, and returns the action that stops their background work. */
+    public static Runnable register(
             ApiRegistry apis, TopicCatalog catalog, Brokers brokers, StreamService service, ProxyComponents components) {
         PartitionStreams streams = new PartitionStreams(catalog, brokers, service.reads());
         LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
-        HighWatermarks watermarks = new HighWatermarks(components, service, latest);
-        // The subscription ends with the namespace.
+        OwnerCheck owners = new OwnerCheck(components);
+        HighWatermarks watermarks = new HighWatermarks(components, service, latest, owners);
+        // The subscriptions end with the namespace.
+        components.namespace().cache().subscribe(owners);
         components.namespace().cache().subscribe(watermarks);
         Semaphore sessionBytes = new Semaphore(
                 (int) Math.min(Integer.MAX_VALUE, service.memory().sharedTails().bytes() / SESSION_MEMORY_DIVISOR));
@@ -36,6 +38,7 @@ public final class ReadApis {
                 streams,
                 latest,
                 watermarks,
+                owners,
                 service.reads(),
                 service.memory().responses(),
                 service.memory().readers(),
@@ -50,7 +53,8 @@ public final class ReadApis {
                                     shared, new FetchSession(sessionBytes, sessionIds), connection.executor()))
                     .fetch(request);
         });
-        apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, components));
+        apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, watermarks, components));
         apis.add(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecordsHandler(streams, latest, service.streams()));
+        return owners::close;
     }
 }

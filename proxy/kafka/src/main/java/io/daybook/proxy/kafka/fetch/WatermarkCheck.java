@@ -61,9 +61,9 @@ final class WatermarkCheck {
     }
 
     /** Returns the high watermark for the current fetch. If it is not known yet, makes sure that a query runs. */
-    OptionalLong poll() {
+    OptionalLong poll(boolean ownersConfirmed) {
         if (confirmed.isEmpty()) {
-            confirmed = watermark.peek();
+            confirmed = watermark.peek(ownersConfirmed);
         }
         if (confirmed.isPresent()) {
             waitingSinceNanos = OptionalLong.empty();
@@ -73,17 +73,17 @@ final class WatermarkCheck {
             waitingSinceNanos = OptionalLong.of(clock.nanos());
         }
         if (!querying) {
-            query();
+            query(ownersConfirmed);
         }
         return confirmed;
     }
 
-    private void query() {
+    private void query(boolean ownersConfirmed) {
         querying = true;
         long fetch = fetches;
         long startedNanos = clock.nanos();
         watermark
-                .query()
+                .query(ownersConfirmed)
                 .whenComplete((offset, failure) -> executor.execute(() -> {
                     if (failure != null) {
                         LOG.debug(

@@ -26,7 +26,7 @@ final class KafkaApis implements AutoCloseable {
         TopicAdminApis.register(
                 apis, service.topics(), metadata.catalog(), metadata.brokers().self(), metadata.brokers()::all, config.kafka(), brokerConfigs());
         ProduceApis.register(apis, service, metadata.catalog(), components.loop());
-        ReadApis.register(apis, metadata.catalog(), metadata.brokers(), service, components);
+        closers.push(ReadApis.register(apis, metadata.catalog(), metadata.brokers(), service, components));
         closers.push(new GroupApis(apis, metadata.catalog(), metadata.brokers(), service, components)::close);
     }
 

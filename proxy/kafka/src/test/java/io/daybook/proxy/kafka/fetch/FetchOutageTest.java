@@ -18,6 +18,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.io.IOException;
 import java.util.List;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.Errors;
@@ -134,6 +135,27 @@ class FetchOutageTest {
         assertThat(consumer.fetch(topic, end).highWatermark()).isEqualTo(-1);
         endOutage();
         Awaiting.value("the record arrives", () -> offsets(consumer.fetch(topic, end)), List.of(end)::equals);
+    }
+
+    @Test
+    void letsANewConsumerReachTheEndOfPartitionsInUse() throws IOException {
+        startPeer(relayed);
+        writeDirectly();
+        Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
+        // The wait lets the notifications reach both proxies.
+        assertThat(consumer.fetch(fetchOf("idle", 1).setMaxWaitMs(500))).hasSize(1);
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isOne();
+        relay.dropResponses(true);
+
+        for (String topic : List.of("busy", "idle")) {
+            assertThat(producer.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP).offset()).isZero();
+            assertThat(producer.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP).offset()).isOne();
+            assertThat(offsets(producer.fetch(topic, 0))).containsExactly(0L);
+            assertThat(producer.fetch(topic, 1).highWatermark()).isOne();
+        }
+        FetchRequestData beyondEnd = fetchOf(List.of("busy", "idle"));
+        WireClient.partition(beyondEnd, 1).setFetchOffset(2);
+        assertThat(producer.fetch(beyondEnd).get(1).errorCode()).isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
     }
 
     /** kafkajs, which sends version 11, discards a response in which any partition has an error. */

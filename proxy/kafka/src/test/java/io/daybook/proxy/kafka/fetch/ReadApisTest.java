@@ -271,6 +271,21 @@ class ReadApisTest {
     }
 
     @Test
+    void refusesAnOffsetBeyondTheEndInAFullResponse() throws IOException {
+        String other = KafkaProxies.uniqueName();
+        createWith(topic, 3);
+        createWith(other, 1);
+        FetchRequestData request = fetchOf(List.of(topic, other)).setMaxBytes(1);
+        partition(request, 1).setFetchOffset(2);
+        for (int i = 0; i < 5; i++) {
+            try (WireClient consumer = new WireClient(PROXIES.first())) {
+                assertThat(error(consumer.fetch(request).get(1)))
+                        .isIn(Errors.OFFSET_OUT_OF_RANGE, Errors.KAFKA_STORAGE_ERROR);
+            }
+        }
+    }
+
+    @Test
     void deletesRecordsUnderAConsumer() throws IOException {
         createWith(topic, 2_000);
         FetchRequestData request = fetchOf(topic, 0).setMaxBytes(1);
@@ -700,6 +715,39 @@ class ReadApisTest {
         eventually(() -> assertThat(client.fetch(unchanged.setSessionEpoch(unchanged.sessionEpoch() + 1)))
                 .map(PartitionData::logStartOffset)
                 .containsExactly(1L));
+    }
+
+    @Test
+    void keepsTheTypeCreateTimeForRecordsWithoutAnEventTime() throws IOException {
+        StreamWriter writer = create(direct, topic, true);
+        append(writer, 2);
+        writer.close().join();
+        assertThat(FetchResponse.recordsOrFail(client.fetch(topic, 0)).batches())
+                .singleElement()
+                .matches(batch -> batch.isValid() && batch.timestampType() == TimestampType.CREATE_TIME);
+    }
+
+    @Test
+    @Tag("kafka")
+    void letsTheStockConsumerContinueInARecreatedTopic() throws IOException {
+        createWith(topic, 3);
+        List<Long> read = new ArrayList<>();
+        try (KafkaConsumer<String, String> consumer =
+                PROXIES.consumer(Map.of("auto.offset.reset", "earliest", "allow.auto.create.topics", false))) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            pollUntil(consumer, read, 3);
+            direct.delete(topic).join();
+            createWith(topic, 2);
+            pollUntil(consumer, read, 5);
+        }
+        assertThat(read).containsExactly(0L, 1L, 2L, 0L, 1L);
+    }
+
+    private static void pollUntil(KafkaConsumer<String, String> consumer, List<Long> read, int count) {
+        Awaiting.until(count + " records have arrived", () -> {
+            consumer.poll(Duration.ofMillis(100)).forEach(record -> read.add(record.offset()));
+            return read.size() >= count;
+        });
     }
 
     @Test

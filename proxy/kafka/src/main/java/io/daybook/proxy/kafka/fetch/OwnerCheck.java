@@ -1,0 +1,147 @@
+package io.daybook.proxy.kafka.fetch;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.SharedRequest;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.PingResult;
+import io.daybook.proxy.owned.ProxyComponents;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Confirms that no other proxy has acquired a stream without this one being notified. Each proxy reports a count of
+ * {@linkplain PingResult#changes changes}. If all counts are as before, nothing was missed. Otherwise, or if a proxy does
+ * not respond, one request to the metadata store flushes its notifications. Concurrent callers share both steps.
+ *
+ * <p>Thread safety: thread-safe. The state is changed on the main loop.
+ */
+final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnerCheck.class);
+    private static final Duration PING_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+    private final OwnedStreams owned;
+    private final MetadataCache metadata;
+    private final Loop loop;
+    private final SharedRequest<List<PingResult>> pings;
+    private final SharedRequest<Boolean> flushes;
+    private final PeriodicTask retries;
+    private final AtomicLong gaps = new AtomicLong();
+    private volatile long gapsAtFlush;
+    // The responses of the other proxies before a flush.
+    private volatile List<PingResult> flushed = List.of();
+    private volatile boolean failing;
+    private boolean pingsFailing;
+
+    /** Creates an instance, which the caller must subscribe to the metadata cache. */
+    OwnerCheck(ProxyComponents components) {
+        this.owned = components.owned();
+        this.metadata = components.namespace().cache();
+        this.loop = components.loop();
+        this.pings = new SharedRequest<>(owned::pingOthers, loop);
+        this.flushes = new SharedRequest<>(this::flush, loop);
+        this.retries = new PeriodicTask(
+                loop, "the check for new owners", RETRY_INTERVAL, () -> failing ? attempt() : loop.completed(true));
+        retries.start(RETRY_INTERVAL);
+    }
+
+    /** Finds out quickly whether all acquisitions before this call are confirmed to be reported. Never fails. */
+    CompletableFuture<Boolean> check() {
+        if (isAlone()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
+    }
+
+    /** Returns whether neither the metadata store nor another proxy could report that a new proxy has started. */
+    boolean isIsolated() {
+        return isAlone() && metadata.areEventsInterrupted();
+    }
+
+    private boolean isAlone() {
+        return flushed.isEmpty() && !owned.hasOthers();
+    }
+
+    private Promise<Boolean> attempt() {
+        return Async.withTimeout(loop, TIMEOUT, "checking for new owners", confirm())
+                .exceptionally(failure -> {
+                    LOG.debug("cannot confirm the owners of streams: {}", failure.getMessage());
+                    failing = true;
+                    return false;
+                });
+    }
+
+    /** Completes once all acquisitions before this call have been reported, or fails with the metadata store. */
+    Promise<Boolean> confirm() {
+        return Async.on(loop, () -> {
+            Promise<Boolean> result = loop.promise();
+            Loop.Timer fallback = loop.schedule(pingsFailing ? 0 : PING_TIMEOUT.toNanos(), () -> {
+                pingsFailing = true;
+                flushes.next().onComplete(result::complete, result::completeExceptionally);
+            });
+            // Callers must not accumulate behind a proxy that hangs.
+            if (!pingsFailing || !pings.isRunning()) {
+                pings.next()
+                        .onComplete(
+                                responses -> {
+                                    fallback.cancel();
+                                    pingsFailing = false;
+                                    flushIfChanged(responses).onComplete(result::complete, result::completeExceptionally);
+                                },
+                                failure -> LOG.debug("cannot ping all proxies: {}", failure.getMessage()));
+            }
+            return result.thenApply(confirmed -> {
+                failing = false;
+                return confirmed;
+            });
+        });
+    }
+
+    private Promise<Boolean> flushIfChanged(List<PingResult> responses) {
+        if (responses.equals(flushed) && responses.stream().allMatch(response -> response.changes() > 0)) {
+            return loop.completed(true);
+        }
+        return flushes.next().thenApply(done -> {
+            flushed = responses;
+            return done;
+        });
+    }
+
+    private Promise<Boolean> flush() {
+        return loop.adopt(metadata.awaitEvents()).thenApply(done -> {
+            boolean watched = metadata.reportsAllChanges() && !metadata.areEventsInterrupted();
+            gapsAtFlush = watched ? gaps.get() : gaps.incrementAndGet();
+            return true;
+        });
+    }
+
+    @Override
+    public void onUnknownChanges() {
+        gaps.incrementAndGet();
+    }
+
+    /** Returns how often notifications may have been lost. */
+    long gaps() {
+        return gaps.get();
+    }
+
+    /** Returns whether the checks apply to metadata that was read at that number of {@link #gaps}. */
+    boolean covers(long gapsAtRead) {
+        // A flush does not repeat lost notifications.
+        return gapsAtRead >= gapsAtFlush;
+    }
+
+    @Override
+    public void close() {
+        retries.close();
+    }
+}
