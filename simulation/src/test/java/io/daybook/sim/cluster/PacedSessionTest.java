@@ -66,7 +66,7 @@ final class PacedSessionTest {
     /** Alternates large appends with small ones, which would fit where the large ones do not. */
     private List<CompletableFuture<AppendResult>> flood(Target stream) {
         Appends session =
-                proxy.openPacedSession(stream, pause -> assertThat(pause).isZero(), () -> false);
+                proxy.openPacedSession(stream, false, pause -> assertThat(pause).isZero(), () -> false);
         List<LogRecord> large = List.of(LogRecord.of(new byte[1_000_000]));
         List<LogRecord> small = List.of(LogRecord.of(new byte[1]));
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();

@@ -41,6 +41,7 @@ final class OrderedAppends implements Appends {
     private final String self;
     private final int hops;
     private final boolean paced;
+    private final boolean followsOwner;
     private final Loop loop;
     private final ArrayDeque<Request> waiting = new ArrayDeque<>();
     private final ArrayDeque<Request> inFlight = new ArrayDeque<>();
@@ -53,6 +54,8 @@ final class OrderedAppends implements Appends {
     private boolean stopped;
     // When a paced session stops waiting for space. Null unless it has had to wait since the last success.
     private @Nullable Deadline spaceDeadline;
+    // Whether requests are sent one at a time, because a refusal by the owner also fails those that it has delayed.
+    private boolean serial;
 
     private boolean ended;
 
@@ -61,6 +64,7 @@ final class OrderedAppends implements Appends {
      * @param target a target that has an id
      * @param hops how many proxies have already forwarded the session
      * @param paced see {@link OwnedStreams#openPacedSession}
+     * @param followsOwner whether to forward to any proxy that owns the stream, instead of redirecting the client
      */
     OrderedAppends(
             OwnedStreams streams,
@@ -69,6 +73,7 @@ final class OrderedAppends implements Appends {
             Target target,
             int hops,
             boolean paced,
+            boolean followsOwner,
             Loop loop) {
         this.streams = streams;
         this.proxies = proxies;
@@ -76,6 +81,7 @@ final class OrderedAppends implements Appends {
         this.target = target;
         this.hops = hops;
         this.paced = paced;
+        this.followsOwner = followsOwner;
         this.loop = loop;
     }
 
@@ -168,8 +174,10 @@ final class OrderedAppends implements Appends {
             if (ended) {
                 waiting.remove();
                 next.response.completeExceptionally(earlierAppendFailed());
-            } else if (stopped || before != null && !next.mayPipelineBehind(before)) {
+            } else if (stopped || before != null && (serial || !next.mayPipelineBehind(before))) {
                 return;
+            } else if (owner != null && next.records instanceof RecordParts records) {
+                queueParts(waiting.remove(), records.parts());
             } else {
                 waiting.remove();
                 send(next);
@@ -196,6 +204,17 @@ final class OrderedAppends implements Appends {
                     stopped |= failure != null;
                     onDone();
                 }));
+    }
+
+    /**
+     * Queues each part as a request, because other proxies accept only native appends. The caller gets the result of
+     * the last part, which fails if any part does.
+     */
+    private void queueParts(Request whole, List<EncodedRecords> parts) {
+        for (int i = parts.size() - 1; i >= 0; i--) {
+            Promise<AppendResult> response = i == parts.size() - 1 ? whole.response : loop.promise();
+            waiting.addFirst(new Request(parts.get(i), whole.options, response));
+        }
     }
 
     static StreamException earlierAppendFailed() {
@@ -244,14 +263,15 @@ final class OrderedAppends implements Appends {
             target = target.presumingDead();
         } else if (owner != null && currentOwner.equals(self)) {
             stopForwarding();
+        } else if (followsOwner && !currentOwner.isEmpty() && !currentOwner.equals(self)) {
+            forwardTo(currentOwner);
         } else if (owner == null
                 && (!target.presumedDead() || reroutes > 0)
                 && currentOwner.equals(target.unreachableProxy())
                 && !currentOwner.isEmpty()
                 && hops < OtherProxies.HOPS_MAX) {
             // An owner that this session has presumed dead may have responded since.
-            target = target.presumingAlive();
-            owner = proxies.appends(currentOwner, target, hops + 1);
+            forwardTo(currentOwner);
         } else if (owner != null || !(failure instanceof StreamException.Closed)) {
             // A local writer closes when a rename or a deletion begins. Acquiring the stream again shows the outcome.
             return false;
@@ -264,18 +284,25 @@ final class OrderedAppends implements Appends {
 
     /** Sends the failed requests of a paced session again shortly, if a queue was full. Returns false otherwise. */
     private boolean awaitSpace(Throwable firstFailure) {
-        // A full queue also fails the earlier requests that have yet to reach the writer, with Closed.
+        // A full queue also fails the earlier requests that have yet to reach the writer, with Closed. Another
+        // proxy reports only that first failure.
         if (!paced
                 || !(firstFailure instanceof StreamException.Throttled
                         || firstFailure instanceof StreamException.Closed)
                 || !inFlight.stream().allMatch(Request::isCertainlyNotStored)
-                || inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled)) {
+                || (owner == null
+                        && inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled))) {
             return false;
         }
         if (spaceDeadline == null) {
             spaceDeadline = Deadline.after(loop.clock(), SPACE_TIMEOUT);
         } else if (spaceDeadline.expired(loop.clock())) {
             return false;
+        }
+        if (owner != null) {
+            // The refusal has ended the session at the owner.
+            forwardTo(target.unreachableProxy());
+            serial = true;
         }
         requeue();
         loop.schedule(SPACE_BACKOFF.toNanos(), () -> {
@@ -290,6 +317,12 @@ final class OrderedAppends implements Appends {
             Request last = inFlight.removeLast();
             waiting.addFirst(new Request(last.records, last.options, last.response));
         }
+    }
+
+    private void forwardTo(String proxy) {
+        stopForwarding();
+        target = target.withUnreachableProxy(proxy).presumingAlive();
+        owner = proxies.appends(proxy, target, hops + 1);
     }
 
     private void stopForwarding() {

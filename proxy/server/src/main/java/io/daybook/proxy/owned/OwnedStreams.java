@@ -402,18 +402,19 @@ public final class OwnedStreams implements AutoCloseable {
      * @param hops how many proxies have already forwarded the session
      */
     public Appends openSession(Target stream, int hops) {
-        return newSession(stream, hops, false);
+        return newSession(stream, hops, false, false);
     }
 
     /**
      * Starts a session for a caller that slows its client down. Its appends wait for space in full queues, and are not
      * delayed or rejected by rate limits. The caller must limit their memory.
      *
+     * @param followsOwner whether to forward the appends if another proxy owns the stream; they must have no producer
      * @param pause receives, during each call of {@link Appends#append}, how long the client must pause, or zero
      * @param exempt says during each such call whether the append does not count towards the rate limits
      */
-    public Appends openPacedSession(Target stream, Consumer<Duration> pause, BooleanSupplier exempt) {
-        Appends ordered = newSession(stream, 0, true);
+    public Appends openPacedSession(Target stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
+        Appends ordered = newSession(stream, 0, true, followsOwner);
         return new Appends() {
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
@@ -430,9 +431,9 @@ public final class OwnedStreams implements AutoCloseable {
         };
     }
 
-    private Appends newSession(Target stream, int hops, boolean paced) {
+    private Appends newSession(Target stream, int hops, boolean paced, boolean followsOwner) {
         Function<Target, Appends> open =
-                target -> new OrderedAppends(this, proxies, self, target, hops, paced, loops.of(target.id()));
+                target -> new OrderedAppends(this, proxies, self, target, hops, paced, followsOwner, loops.of(target.id()));
         return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identifyForSession(stream), loops, open);
     }
 

@@ -21,6 +21,9 @@ public interface KafkaPort extends AutoCloseable {
     /** Starts serving requests. */
     void serve(StreamService service, ProxyComponents components);
 
+    /** Called once before a stopping proxy hands its streams over. The port may then refuse new connections. */
+    default void beforeHandOver() {}
+
     /** Sends the responses that are ready within a short time, and closes the port and its connections. */
     @Override
     void close();

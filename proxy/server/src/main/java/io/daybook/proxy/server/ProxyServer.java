@@ -318,6 +318,10 @@ public final class ProxyServer implements AutoCloseable {
                     .completeOnTimeout(null, DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         }
+        KafkaPort kafkaPort = kafka;
+        if (kafkaPort != null) {
+            kafkaPort.beforeHandOver();
+        }
         stopping = true;
         reportHealth();
         if (active != null) {
@@ -329,7 +333,6 @@ public final class ProxyServer implements AutoCloseable {
             active.owned().close();
             active.tails().close();
         }
-        KafkaPort kafkaPort = kafka;
         if (kafkaPort != null) {
             kafkaPort.close();
         }

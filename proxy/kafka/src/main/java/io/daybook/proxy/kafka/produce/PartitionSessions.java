@@ -31,12 +31,13 @@ final class PartitionSessions {
     /**
      * Returns the session for a batch. The caller must call {@link Session#leave} when the batch is no longer in flight.
      *
+     * @param withoutAcks whether the client will not retry the batch. A new session then forwards to any other owner.
      * @throws StreamException.Denied if the caller may not append to the stream
      * @throws StreamException.Throttled if the stream's session has been stopped, and still has batches in flight
      */
-    Session join(Caller caller, StreamRef stream) {
+    Session join(Caller caller, StreamRef stream, boolean withoutAcks) {
         Session session = sessions.computeIfAbsent(
-                stream, absent -> new Session(stream, writes.openPacedSession(caller, stream, connection::throttle, connection::isExempt)));
+                stream, absent -> new Session(stream, withoutAcks, writes.openPacedSession(caller, stream, withoutAcks, connection::throttle, connection::isExempt)));
         if (session.stopped) {
             throw new StreamException.Throttled(
                     "an earlier batch for stream %s has failed or is overdue; retry".formatted(stream.name()));
@@ -49,15 +50,21 @@ final class PartitionSessions {
     final class Session {
         private final StreamRef stream;
         private final Appends appends;
+        private final boolean forwards;
         private int batches;
         private boolean stopped;
 
-        private Session(StreamRef stream, Appends appends) {
+        private Session(StreamRef stream, boolean forwards, Appends appends) {
+            this.forwards = forwards;
             this.stream = stream;
             this.appends = appends;
         }
 
         CompletableFuture<AppendResult> append(BatchConversion.Converted batch) {
+            if (forwards && batch.options().producer() != null) {
+                throw new StreamException.Throttled(
+                        "an idempotent batch for stream %s follows a batch with acks=0; retry".formatted(stream.name()));
+            }
             return appends.append(batch.records(), batch.options());
         }
 

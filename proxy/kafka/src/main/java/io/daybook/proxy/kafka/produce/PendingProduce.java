@@ -28,6 +28,8 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -230,7 +232,7 @@ final class PendingProduce {
         if (partition == null) {
             throw new StreamException.NotFound("topic %s has no partition %d".formatted(topic.name(), data.index()));
         }
-        Session session = sessions.join(request.caller(), partition.stream());
+        Session session = sessions.join(request.caller(), partition.stream(), produce.acks() == 0 && !hasProducer(data));
         joined.add(session);
         ConversionMemory.Charge charge = sent.charge();
         int sentBytes = data.records() == null ? 0 : data.records().sizeInBytes();
@@ -261,6 +263,12 @@ final class PendingProduce {
                 batch.records().size(),
                 batch.records().parts().size() > 1));
         return null;
+    }
+
+    private static boolean hasProducer(PartitionProduceData data) {
+        return data.records() instanceof MemoryRecords records
+                && records.firstBatch() instanceof DefaultRecordBatch batch
+                && batch.hasProducerId();
     }
 
     private void finish() {

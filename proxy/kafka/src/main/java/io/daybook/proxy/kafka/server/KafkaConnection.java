@@ -111,6 +111,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private Phase phase = Phase.OPEN;
     // A complete frame that waits for the requests in flight.
     private @Nullable Frame next;
+    // The content of that frame, while it waits for the dismissed connections of its client.
+    private @Nullable ParsedRequest held;
     private long bytesInFlight;
     private boolean inputEnded;
     private boolean leftWhileThrottled;
@@ -315,11 +317,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 requestStartNanos = now();
             }
             partsFollow = frames.isSplitting();
-            ParsedRequest request =
-                    bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
+            ParsedRequest request = held;
+            held = null;
+            if (request == null) {
+                request = bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
+            }
             ProduceRequest produce = request.body() instanceof ProduceRequest body ? body : null;
             if (!source.admit(request.header().clientId(), access.isAuthenticated() ? produce : null)) {
                 finish(null);
+                return false;
+            }
+            if (!source.predecessors().isDone()) {
+                held = request;
+                source.predecessors().thenRun(this::scheduleAdvance);
                 return false;
             }
             Part part = frame.part();
@@ -479,7 +489,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 channel.close();
             }
         } else if (dismissed) {
-            boolean quiet = isIdle() && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
+            boolean quiet = isIdle() && next == null && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
             if (quiet || now - phaseStartNanos >= UnacknowledgedProducers.TIMEOUT.toNanos()) {
                 finish(null);
             }
@@ -529,6 +539,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         if (next != null) {
             next.memory().close();
             next = null;
+            held = null;
         }
         Reason reason = failure == null ? null : resources.log().report(failure, client, access.principal());
         if (reason != null) {

@@ -147,6 +147,15 @@ public final class KafkaServer implements KafkaPort {
     }
 
     @Override
+    public void beforeHandOver() {
+        Serving current = serving;
+        // kafkajs sends records with acks=0 as long as it can connect.
+        if (current != null && current.resources().unacknowledged().refusesClients()) {
+            listener.close().awaitUninterruptibly();
+        }
+    }
+
+    @Override
     public void close() {
         listener.close().awaitUninterruptibly();
         connections.forEach(channel -> channel.pipeline().fireUserEventTriggered(KafkaConnection.SHUT_DOWN));

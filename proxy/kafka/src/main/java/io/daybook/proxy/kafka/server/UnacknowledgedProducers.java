@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Their connections are <i>dismissed</i>: the proxy ends its output, which makes a client stop sending, and stores
  * the remaining input. The clients cannot connect again until shortly after their first attempt that follows the
- * move. They therefore keep their further records, refresh their metadata, and continue at the new leader in order.
+ * move. They therefore keep their further records, refresh their metadata, and continue at the new leader in order. A
+ * client that sends records without a handshake is served after its dismissed connections have closed.
  *
  * <p>Thread safety: thread-safe. Moves run on the loop.
  */
@@ -69,6 +70,11 @@ final class UnacknowledgedProducers implements MovePreparation {
         loop.schedule(TIMEOUT.toNanos(), move::onTimeout);
         loop.execute(move::dismissSources);
         return move.prepared;
+    }
+
+    /** Returns whether dismissed clients have yet to find their new leaders. */
+    boolean refusesClients() {
+        return moves.stream().anyMatch(move -> !move.refused.isEmpty());
     }
 
     private static int hash(String topic) {
@@ -134,6 +140,8 @@ final class UnacknowledgedProducers implements MovePreparation {
         private @Nullable CompletableFuture<Void> unreadRequest;
         private @Nullable ClientKey client;
         private boolean hasProduced;
+        private volatile @Nullable ClientKey dismissedClient;
+        private CompletableFuture<?> predecessors = CompletableFuture.completedFuture(null);
 
         private Source(InetAddress address, Runnable dismiss) {
             this.address = address;
@@ -149,6 +157,12 @@ final class UnacknowledgedProducers implements MovePreparation {
                 for (Move move : moves) {
                     refused |= move.refuse(key);
                 }
+                if (refused) {
+                    predecessors = CompletableFuture.allOf(sources.stream()
+                            .filter(other -> key.equals(other.dismissedClient))
+                            .map(other -> other.closed)
+                            .toArray(CompletableFuture<?>[]::new));
+                }
             }
             hasProduced |= produce != null;
             if (produce != null && produce.acks() == 0) {
@@ -158,6 +172,11 @@ final class UnacknowledgedProducers implements MovePreparation {
             endUnreadRequest();
             // Refusing records that a client has already sent could lose them.
             return !refused || hasProduced;
+        }
+
+        /** Returns a future that completes when the earlier records of an admitted client are stored. */
+        synchronized CompletableFuture<?> predecessors() {
+            return predecessors;
         }
 
         /** Makes moves wait for a request that lacks memory, if it could be the first with acks=0. */
@@ -188,6 +207,7 @@ final class UnacknowledgedProducers implements MovePreparation {
             if (unreadRequest != null) {
                 waits.add(unreadRequest);
             } else if (client != null && (move.topic == null ? isUnacknowledged() : topics.get(hash(move.topic)))) {
+                dismissedClient = client;
                 move.refused.add(client);
                 waits.add(closed);
                 dismiss.run();

@@ -121,6 +121,30 @@ final class ProduceHandOverTest {
         assertAllStoredInOrder();
     }
 
+    @ParameterizedTest(name = "the former leader drains: {0}")
+    @ValueSource(booleans = {false, true})
+    void aFormerLeaderForwardsRecordsToAThrottledOwner(boolean drains) throws Exception {
+        ProxyProcess former = proxies.start(KafkaProxies.CONFIG);
+        ProxyProcess owner = proxies.start(KafkaProxies.CONFIG.toBuilder()
+                .limits(new Limits(TIMEOUT, 2 << 20, 0))
+                .build());
+        ProxyCalls calls = new ProxyCalls();
+        calls.take(owner.url(), TOPIC, true).get();
+        calls.drain(former.url(), !drains).get();
+        try (ProduceClient client = new ProduceClient(former)) {
+            // The first batch has two parts.
+            for (int count : new int[] {5, 3, 3, 1, 1}) {
+                SimpleRecord[] records = new SimpleRecord[count];
+                for (int i = 0; i < count; i++) {
+                    records[i] = new SimpleRecord(sent++, new byte[900_000]);
+                }
+                var batch = MemoryRecords.withRecords(Compression.zstd().build(), records);
+                client.send(ProduceClient.request(TOPIC, 0, batch).setAcks((short) 0));
+            }
+        }
+        assertAllStoredInOrder();
+    }
+
     private void sendBacklog(KafkaProducer<String, String> producer) throws ExecutionException, InterruptedException {
         send(producer, 1);
         assertAllStoredInOrder();

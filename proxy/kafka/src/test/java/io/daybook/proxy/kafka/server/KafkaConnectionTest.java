@@ -451,6 +451,20 @@ final class KafkaConnectionTest {
     }
 
     @Test
+    void servesAReconnectedProducerAfterItsDismissedConnection() {
+        send(channel, produce(1, NO_RECORDS));
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare(null, new CompletableFuture<Void>());
+        port.runTasks();
+        send(port.connect(), produce(2, NO_RECORDS));
+        assertThat(port.calls).hasSize(1);
+
+        respond(0);
+        port.pass(SECOND.multipliedBy(2));
+        assertThat(port.calls).hasSize(2);
+        assertThat(prepared).isNotDone();
+    }
+
+    @Test
     void delaysAMoveForAFirstRequestThatWaitsForMemory() {
         occupySpareMemory();
         CompletableFuture<Void> prepared;
