@@ -22,7 +22,8 @@ import org.apache.kafka.common.requests.ProduceResponse;
 /** Sends single Produce requests: plain and idempotent batches, retries, and batches that a broker must refuse. */
 final class ProduceSteps {
     private static final int NO_SEQUENCE = -1;
-    private static final int IN_FLIGHT_MAX = 5;
+    // More than the five batches that a broker remembers.
+    private static final int RETRIED_BATCHES = 8;
     private static final int FIRST_VERSION_WITH_IDS = 13;
 
     /** A batch, which each broker receives with its own producer id. */
@@ -105,7 +106,7 @@ final class ProduceSteps {
     private SentBatch nextBatch(PartitionModel partition) {
         if (!partition.retriable.isEmpty() && draws.oneIn(5)) {
             int sent = partition.retriable.size();
-            return draws.of(partition.retriable.subList(Math.max(0, sent - IN_FLIGHT_MAX), sent));
+            return draws.of(partition.retriable.subList(Math.max(0, sent - RETRIED_BATCHES), sent));
         }
         var records = draws.records(
                 partition, draws.of(List.of(1, 2, 7, 60)), draws.of(List.of(0, 10, 200, 2_000)), !draws.oneIn(5));
