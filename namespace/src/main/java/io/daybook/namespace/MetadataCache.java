@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -71,8 +72,12 @@ public interface MetadataCache {
 
     /** Implemented by the stream handles of this cache. */
     interface Prefetching {
-        /** Starts to read the metadata that a follower at {@code offset} needs to catch up without the metadata store. */
-        void prefetchMetadata(long offset);
+        /**
+         * Prefetches the metadata that a follower needs to catch up without the metadata store, until the result is run.
+         *
+         * @param offset returns the follower's current offset, on any thread
+         */
+        Runnable prefetchMetadata(LongSupplier offset);
     }
 
     /**

@@ -59,6 +59,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -158,10 +159,8 @@ record NamedStream(
     }
 
     @Override
-    public void prefetchMetadata(long offset) {
-        if (cache != null) {
-            cache.prefetch(id, offset);
-        }
+    public Runnable prefetchMetadata(LongSupplier offset) {
+        return cache == null ? () -> {} : cache.prefetch(id, offset);
     }
 
     @Override

@@ -200,17 +200,21 @@ final class SimCluster {
 
     /** Connects a process on {@code node}, retrying until it succeeds or the node goes down. */
     CompletableFuture<Client> connect(SimNode node) {
+        return connect(node, namespaceConfig);
+    }
+
+    CompletableFuture<Client> connect(SimNode node, NamespaceConfig config) {
         CompletableFuture<Client> connected = new CompletableFuture<>();
-        connect(node, connected);
+        connect(node, config, connected);
         return connected;
     }
 
-    private void connect(SimNode node, CompletableFuture<Client> connected) {
+    private void connect(SimNode node, NamespaceConfig config, CompletableFuture<Client> connected) {
         Loops loops = node.loops("client", clientLoops);
         Loop loop = loops.of(0);
         LedgerClients.open(ClientConfig.DEFAULT, URI, node.metaStore(), node.transport(), loops, node.entropy())
                 .thenCompose(ledgers -> SameClusterStore.openForStreams(node.metaStore(), URI, loop, ledgers.metrics())
-                        .thenCompose(store -> openNamespace(node, store, ledgers, loops)
+                        .thenCompose(store -> openNamespace(node, config, store, ledgers, loops)
                                 .thenApply(namespace -> new Client(store, ledgers, namespace, loops)))
                         .whenComplete(world.checked((client, failure) -> {
                             if (failure != null) {
@@ -219,15 +223,15 @@ final class SimCluster {
                         })))
                 .onComplete(
                         connected::complete,
-                        failure -> loop.schedule(CONNECT_BACKOFF.toNanos(), () -> connect(node, connected)));
+                        failure -> loop.schedule(CONNECT_BACKOFF.toNanos(), () -> connect(node, config, connected)));
     }
 
     // Only the deprecated overload accepts the simulator's allocator.
     @SuppressWarnings("deprecation")
     private CompletableFuture<Namespace> openNamespace(
-            SimNode node, MetaStore store, LedgerClient ledgers, Loops loops) {
+            SimNode node, NamespaceConfig config, MetaStore store, LedgerClient ledgers, Loops loops) {
         return Namespaces.open(
-                namespaceConfig.withAddress(node.name()),
+                config.withAddress(node.name()),
                 store,
                 ledgers,
                 loops,

@@ -10,107 +10,233 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.stream.metadata.SegmentInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The ledger metadata of the closed segments ahead of one stream's followers, for use during an outage of the metadata
- * store. It is not watched: the entries of a closed ledger never change, and a ledger reader rereads the metadata before
- * it reports one as lost.
+ * Copies of the ledger metadata of all closed segments ahead of one stream's consumers, for use during an outage of the
+ * metadata store. They are read in paced rounds while a consumer is registered, so a short-lived one causes few reads.
+ * They are not watched: the entries of a closed segment never change, and a ledger reader finds those that have moved.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
 final class BacklogMetadata {
-    private static final int SEGMENTS_AHEAD = 128;
-    private static final int LEDGERS_MAX = 1024;
+    private static final Logger LOG = LoggerFactory.getLogger(BacklogMetadata.class);
 
-    /** A ledger that was wanted this recently is not evicted, so that followers cannot keep displacing each other's. */
-    private static final Duration RECENT = Duration.ofSeconds(10);
+    /** How many ledgers one round reads for each consumer. */
+    private static final int ROUND_LEDGERS_MAX = 128;
 
-    private final Function<LedgerId, Promise<LedgerMetadata>> read;
+    private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
+
+    /** The estimated heap size of a map entry and an array header. */
+    private static final int COPY_OVERHEAD_BYTES = 80;
+
+    private final LedgerClient ledgers;
+    private final OpenOptions options;
+    private final Function<LedgerId, @Nullable LedgerReader> opened;
+    private final LongConsumer onResize;
     private final Loop loop;
+    private final Set<LongSupplier> consumers = new LinkedHashSet<>(0);
 
-    // The least recently wanted ledger comes first.
-    private final Map<LedgerId, Entry> entries = new LinkedHashMap<>();
-    private boolean loading;
+    // In the stored encoding, which is several times smaller than the objects. Empty for a deleted ledger.
+    private final Map<LedgerId, byte[]> copies = new LinkedHashMap<>(0);
+
+    private List<SegmentInfo> segments = List.of();
+    private long bytes;
     private int generation;
 
-    /** @param metadata null if the ledger is missing or not closed */
-    private record Entry(@Nullable LedgerMetadata metadata, long wantedNanos) {}
+    // Whether a round is running or scheduled, and whether something has changed since it began.
+    private boolean loading;
+    private boolean changed;
 
-    BacklogMetadata(Function<LedgerId, Promise<LedgerMetadata>> read, Loop loop) {
-        this.read = read;
+    // Whether copies are used without waiting for the store, and whether a request is checking that it is still slow.
+    private boolean storeSlow;
+    private boolean probing;
+
+    /**
+     * @param opened returns an earlier reader of a ledger, which may have been closed, or null
+     * @param onResize receives the estimated heap size of the copies
+     */
+    BacklogMetadata(
+            LedgerClient ledgers, Function<LedgerId, @Nullable LedgerReader> opened, LongConsumer onResize, Loop loop) {
+        this.ledgers = ledgers;
+        this.options = OpenOptions.DEFAULT.withLoop(loop);
+        this.opened = opened;
+        this.onResize = onResize;
         this.loop = loop;
     }
 
-    /** Opens a ledger. Prefers the store, because prefetched metadata misses repairs and deletions. */
-    CompletableFuture<LedgerReader> open(LedgerId ledger, LedgerClient ledgers, OpenOptions options) {
+    /** Opens a ledger. Prefers the store unless it is slow, because a copy misses repairs and deletions. */
+    CompletableFuture<LedgerReader> open(LedgerId ledger) {
+        LedgerMetadata copy = storeSlow ? known(ledger) : null;
+        if (copy != null) {
+            probeStore(ledger);
+            return openCopy(ledger, copy);
+        }
         CompletableFuture<LedgerReader> fresh = ledgers.open(ledger, options);
-        if (get(ledger) == null) {
+        if (!isInUse()) {
             return fresh;
         }
         return Async.withTimeout(loop, CachedStream.SECOND_WAY_DELAY, "opening a ledger", fresh)
                 .exceptionallyCompose(failure -> {
-                    LedgerMetadata prefetched = get(ledger);
-                    if (prefetched == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {
+                    LedgerMetadata known = known(ledger);
+                    if (known == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {
                         return fresh;
                     }
-                    loop.<LedgerReader>adopt(fresh).onComplete(LedgerReader::close, notOpened -> {});
-                    return ledgers.openKnown(ledger, prefetched, options);
+                    LOG.debug("ledger={} is opened with a copy of its metadata: {}", ledger, failure.getMessage());
+                    storeSlow = true;
+                    awaitStore(ledger, fresh.thenAccept(LedgerReader::close));
+                    return openCopy(ledger, known);
                 });
     }
 
-    private @Nullable LedgerMetadata get(LedgerId ledger) {
-        Entry entry = entries.get(ledger);
-        return entry == null ? null : entry.metadata();
+    private @Nullable LedgerMetadata known(LedgerId ledger) {
+        byte[] copy = copies.get(ledger);
+        if (copy != null) {
+            return copy.length == 0 ? null : LedgerMetadataFormat.decode(copy, 0);
+        }
+        LedgerReader earlier = opened.apply(ledger);
+        return earlier == null ? null : earlier.metadata();
     }
 
-    boolean isLoading() {
-        return loading;
+    /** Also asks for the LAC of an open ledger, without which a reader would scan it from its first entry. */
+    private CompletableFuture<LedgerReader> openCopy(LedgerId ledger, LedgerMetadata copy) {
+        return ledgers.openKnown(ledger, copy, options)
+                .thenCompose(reader -> reader.peekLastAddConfirmed().handle((confirmed, failure) -> {
+                    if (failure != null) {
+                        LOG.debug("ledger={} is opened without a current LAC: {}", ledger, failure.getMessage());
+                    }
+                    return reader;
+                }));
     }
 
-    /** Forgets the ledgers behind the only reader. */
-    void trimToOneReader() {
-        while (entries.size() > SEGMENTS_AHEAD) {
-            entries.remove(entries.keySet().iterator().next());
+    private void probeStore(LedgerId ledger) {
+        if (!probing) {
+            awaitStore(ledger, ledgers.metadata(ledger));
         }
     }
 
-    int size() {
-        return entries.size();
-    }
-
-    /** Reads what is missing from {@code offset} on, one ledger at a time, unless an earlier call is still reading. */
-    Promise<Void> prefetch(List<SegmentInfo> segments, long offset) {
-        long now = loop.clock().nanos();
-        List<LedgerId> missing = new ArrayList<>();
-        int first = indexOf(segments, offset);
-        for (SegmentInfo segment : segments.subList(first, Math.min(segments.size(), first + SEGMENTS_AHEAD))) {
-            Entry entry = entries.remove(segment.ledger());
-            if (entry != null) {
-                entries.put(segment.ledger(), new Entry(entry.metadata(), now));
-            } else if (segment.state() == SegmentInfo.State.CLOSED) {
-                missing.add(segment.ledger());
+    private <T extends @Nullable Object> void awaitStore(LedgerId ledger, CompletableFuture<T> request) {
+        probing = true;
+        Futures.whenDone(request, loop, (response, failure) -> {
+            probing = false;
+            storeSlow = failure != null && !(failure instanceof LedgerException.NoSuchLedger);
+            if (failure != null) {
+                LOG.debug("ledger={} its metadata cannot be read: {}", ledger, failure.getMessage());
             }
+        });
+    }
+
+    /** Prefetches from a consumer's current offset on, until it is removed. */
+    void addConsumer(LongSupplier offset) {
+        consumers.add(offset);
+        int index = indexOf(offset.getAsLong());
+        if (index < segments.size() && segments.get(index).ended()) {
+            prefetch();
         }
-        if (loading || missing.isEmpty()) {
-            return loop.completed(null);
+    }
+
+    void removeConsumer(LongSupplier offset) {
+        consumers.remove(offset);
+    }
+
+    boolean hasConsumers() {
+        return !consumers.isEmpty();
+    }
+
+    /** Returns whether there is a consumer, or a copy that one has left. */
+    boolean isInUse() {
+        return hasConsumers() || !copies.isEmpty();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /** Drops the copies that are no longer listed or are behind all consumers, and prefetches the new segments. */
+    void update(List<SegmentInfo> listed) {
+        segments = listed;
+        if (!copies.isEmpty()) {
+            Set<LedgerId> wanted = new LinkedHashSet<>();
+            listed.subList(hasConsumers() ? consumerIndexes().first() : 0, listed.size())
+                    .forEach(segment -> wanted.add(segment.ledger()));
+            copies.keySet().retainAll(wanted);
+            resize(copies.values().stream().mapToLong(BacklogMetadata::sizeOf).sum());
         }
-        loading = true;
+        prefetch();
+    }
+
+    private void prefetch() {
+        changed = true;
+        if (!loading && hasConsumers()) {
+            runRound();
+        }
+    }
+
+    private void runRound() {
+        List<LedgerId> missing = nextMissing();
+        changed = false;
+        loading = !missing.isEmpty();
+        if (!loading) {
+            return;
+        }
         int started = generation;
-        return Async.forEachWhile(loop, missing, 1, () -> generation == started && makeSpace(), this::load)
-                .whenComplete((done, failure) -> loading = false);
+        Promise<Void> round =
+                Async.forEachWhile(loop, missing, 1, () -> generation == started && hasConsumers(), this::load);
+        Futures.whenDone(round, loop, (done, failure) -> {
+            if (failure != null) {
+                LOG.debug("cannot prefetch ledger metadata: {}", failure.getMessage());
+            }
+            if (hasConsumers() && (failure != null || missing.size() >= ROUND_LEDGERS_MAX)) {
+                loop.schedule(ROUND_INTERVAL.toNanos(), this::runRound);
+            } else if (changed) {
+                runRound();
+            } else {
+                loading = false;
+            }
+        });
+    }
+
+    /** Returns the nearest ledgers without a copy between each consumer and the next. */
+    private List<LedgerId> nextMissing() {
+        List<LedgerId> missing = new ArrayList<>();
+        NavigableSet<Integer> starts = consumerIndexes();
+        for (int start : starts) {
+            segments.subList(start, Objects.requireNonNullElse(starts.higher(start), segments.size())).stream()
+                    .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)
+                    .map(SegmentInfo::ledger)
+                    .filter(ledger -> !copies.containsKey(ledger))
+                    .limit(ROUND_LEDGERS_MAX)
+                    .forEach(missing::add);
+        }
+        return missing;
+    }
+
+    private NavigableSet<Integer> consumerIndexes() {
+        NavigableSet<Integer> indexes = new TreeSet<>();
+        consumers.forEach(offset -> indexes.add(indexOf(offset.getAsLong())));
+        return indexes;
     }
 
     /** Returns the index of the first segment that does not end at or before {@code offset}. */
-    private static int indexOf(List<SegmentInfo> segments, long offset) {
+    private int indexOf(long offset) {
         int low = 0;
         int high = segments.size();
         while (low < high) {
@@ -125,32 +251,39 @@ final class BacklogMetadata {
         return low;
     }
 
-    private boolean makeSpace() {
-        if (entries.size() == LEDGERS_MAX) {
-            Map.Entry<LedgerId, Entry> oldest = entries.entrySet().iterator().next();
-            if (loop.clock().nanos() - oldest.getValue().wantedNanos() > RECENT.toNanos()) {
-                entries.remove(oldest.getKey());
-            }
-        }
-        return entries.size() < LEDGERS_MAX;
-    }
-
     private Promise<Void> load(LedgerId ledger) {
         int started = generation;
-        long now = loop.clock().nanos();
-        return read.apply(ledger)
-                .thenApply(found -> new Entry(found.closed() ? found : null, now))
-                .recover(LedgerException.NoSuchLedger.class, deleted -> new Entry(null, now))
-                .thenAccept(entry -> {
+        LedgerReader earlier = opened.apply(ledger);
+        Promise<LedgerMetadata> read = earlier != null && earlier.closed()
+                ? loop.completed(earlier.metadata())
+                : loop.adopt(ledgers.metadata(ledger));
+        return read.thenApply(LedgerMetadataFormat::encode)
+                .recover(LedgerException.NoSuchLedger.class, deleted -> new byte[0])
+                .thenAccept(copy -> {
                     if (generation == started) {
-                        entries.put(ledger, entry);
+                        copies.put(ledger, copy);
+                        resize(bytes + sizeOf(copy));
                     }
                 });
     }
 
-    /** Forgets everything, including the result of a read in flight. */
+    private static long sizeOf(byte[] copy) {
+        return (long) COPY_OVERHEAD_BYTES + copy.length;
+    }
+
+    private void resize(long next) {
+        if (bytes != next) {
+            bytes = next;
+            onResize.accept(next);
+        }
+    }
+
+    /** Forgets the segments and their copies, including the result of a read in flight. The consumers stay. */
     void clear() {
         generation++;
-        entries.clear();
+        segments = List.of();
+        copies.clear();
+        storeSlow = false;
+        resize(0);
     }
 }

@@ -40,25 +40,21 @@ final class CachedLedgers implements LedgerOpener {
     private List<LedgerId> unended = List.of();
     private boolean closed;
 
-    CachedLedgers(LedgerClient ledgers, Supplier<@Nullable OwnedMetadata> owned, Loop loop) {
+    CachedLedgers(LedgerClient ledgers, Supplier<@Nullable OwnedMetadata> owned, Runnable onResize, Loop loop) {
         this.ledgers = ledgers;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
         this.owned = owned;
         this.loop = loop;
-        this.backlog = new BacklogMetadata(this::readMetadata, loop);
+        this.backlog = new BacklogMetadata(ledgers, this::keptReader, bytes -> onResize.run(), loop);
     }
 
     BacklogMetadata backlog() {
         return backlog;
     }
 
-    private Promise<LedgerMetadata> readMetadata(LedgerId ledger) {
+    private @Nullable LedgerReader keptReader(LedgerId ledger) {
         Promise<LedgerReader> kept = readers.get(ledger);
-        if (kept == null || kept.isCompletedExceptionally()) {
-            return loop.adopt(ledgers.metadata(ledger));
-        }
-        return kept.thenCompose(reader ->
-                reader.closed() ? CompletableFuture.completedFuture(reader.metadata()) : ledgers.metadata(ledger));
+        return kept == null || kept.isCompletedExceptionally() ? null : kept.getNow(null);
     }
 
     /** Forgets the ledgers that are no longer listed, and opens those that are needed during an outage of the metadata store. */
@@ -69,6 +65,7 @@ final class CachedLedgers implements LedgerOpener {
         unlisted.forEach(this::forget);
         if (!closed) {
             unended.forEach(this::shared);
+            backlog.update(stream.segments());
         }
     }
 
@@ -82,7 +79,7 @@ final class CachedLedgers implements LedgerOpener {
         if (reader == null || reader.isCompletedExceptionally()) {
             LedgerMetadata known = writersMetadata(ledger);
             reader = loop.adopt(
-                    known == null ? backlog.open(ledger, ledgers, options) : ledgers.openKnown(ledger, known, options));
+                    known == null ? backlog.open(ledger) : ledgers.openKnown(ledger, known, options));
             readers.put(ledger, reader);
             if (readers.size() > ENDED_MAX + unended.size()) {
                 readers.keySet().stream()

@@ -92,7 +92,7 @@ final class CachedStream {
         this.onUpdate = onUpdate;
         this.loop = loop;
         this.handle = new StreamMetadataHandle(store, id, loop);
-        this.ledgers = new CachedLedgers(client, owned, loop);
+        this.ledgers = new CachedLedgers(client, owned, () -> onUpdate.accept(this), loop);
         this.witness = new TailWitness(ledgers, loop);
         this.reads = new SharedRequest<>(this::read, loop);
         this.tails = new SharedRequest<>(this::queryTail, loop);
@@ -121,7 +121,7 @@ final class CachedStream {
 
     /** Returns whether a reader or a request needs this object. */
     boolean isInUse() {
-        return !listeners.isEmpty() || tails.isRunning();
+        return !listeners.isEmpty() || tails.isRunning() || backlog().hasConsumers();
     }
 
     long usedNanos() {
@@ -136,42 +136,30 @@ final class CachedStream {
 
     /**
      * Returns the state from which to open a reader at {@code offset}. Followers close their readers when they pause. If
-     * the query is slow, they continue in an ended segment with the last known metadata, as an open reader would.
+     * the query is slow, they continue with the last known metadata, as an open reader would.
+     *
+     * @param seenTail a lower bound of the tail
      */
-    Promise<Tail> tailForReaderAt(long offset) {
+    Promise<Tail> tailForReaderAt(long offset, long seenTail) {
         Promise<Tail> confirmed = tail();
-        if (prefetchedLedgers() == 0 || listeners.isEmpty()) {
+        if (!backlog().hasConsumers() && (!backlog().isInUse() || listeners.isEmpty())) {
             return confirmed;
         }
-        return Async.withTimeout(loop, SECOND_WAY_DELAY, "querying the tail", confirmed)
-                .exceptionallyCompose(failure -> {
-                    Throwable cause = Futures.cause(failure);
-                    StreamMetadata known = metadata;
-                    return (cause instanceof TimeoutException || cause instanceof StreamException.Unavailable)
-                                    && known != null
-                                    && known.head() <= offset
-                                    && offset < known.endOfEnded()
-                            ? loop.completed(Tail.of(
-                                    known, known.endOfEnded(), known.tail().txid(), Map.of()))
-                            : confirmed;
-                });
+        Duration wait = storeSlow && reads.isRunning() ? Duration.ZERO : SECOND_WAY_DELAY;
+        return Async.withTimeout(loop, wait, "querying the tail", confirmed).exceptionallyCompose(failure -> {
+            Throwable cause = Futures.cause(failure);
+            StreamMetadata known = metadata;
+            if (known == null || !(cause instanceof TimeoutException || cause instanceof StreamException.Unavailable)) {
+                return confirmed;
+            }
+            Tail ended = Tail.of(known, known.endOfEnded(), known.tail().txid(), Map.of());
+            Tail seen = known.unended().isEmpty() ? ended : ended.atLeast(seenTail);
+            return known.head() <= offset && offset < seen.offset() ? loop.completed(seen) : confirmed;
+        });
     }
 
-    /** Extends the {@link BacklogMetadata} for a follower at {@code offset}. The next call retries after a failure. */
-    void prefetch(long offset) {
-        StreamMetadata known = metadata;
-        if (known != null && offset < known.endOfEnded()) {
-            Futures.whenDone(ledgers.backlog().prefetch(known.segments(), offset), loop, (done, failure) -> {
-                if (failure != null) {
-                    LOG.debug("stream={} cannot prefetch ledger metadata: {}", id, failure.getMessage());
-                }
-                onUpdate.accept(this);
-            });
-        }
-    }
-
-    int prefetchedLedgers() {
-        return ledgers.backlog().size();
+    BacklogMetadata backlog() {
+        return ledgers.backlog();
     }
 
     private void onChanged() {

@@ -4,13 +4,14 @@ import io.daybook.base.exec.Loop;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.memory.ReaderAccount;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Opens the ledgers for one reader that has no {@link StreamCache}, and keeps the {@link BacklogMetadata} ahead of it.
@@ -18,55 +19,60 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: confined to the reader's loop.
  */
 final class DirectLedgers implements LedgerOpener {
-    private static final Logger LOG = LoggerFactory.getLogger(DirectLedgers.class);
+    /** Enough for the open and the next segment, and for those that have just ended. */
+    private static final int UNCLOSED_MAX = 4;
 
-    private final LedgerClient ledgers;
-    private final OpenOptions options;
     private final LongSupplier sessionId;
     private final BacklogMetadata backlog;
-    private long session;
-    private @Nullable StreamMetadata known;
-    // The start offset of the segment from which the backlog was last prefetched, or -1 if that must be repeated.
-    private long prefetchedFrom = -1;
+    private final Loop loop;
 
-    DirectLedgers(LedgerClient ledgers, LongSupplier sessionId, Loop loop) {
-        this.ledgers = ledgers;
-        this.options = OpenOptions.DEFAULT.withLoop(loop);
+    // The latest readers of ledgers that were still open. Their metadata serves to reopen them after a failed read.
+    private final Map<LedgerId, LedgerReader> unclosed = new LinkedHashMap<>(0);
+    private long session;
+
+    /** @param account is charged for the copies of the metadata */
+    DirectLedgers(LedgerClient ledgers, LongSupplier sessionId, ReaderAccount account, Loop loop) {
         this.sessionId = sessionId;
         this.session = sessionId.getAsLong();
-        this.backlog = new BacklogMetadata(ledger -> loop.adopt(ledgers.metadata(ledger)), loop);
+        this.loop = loop;
+        this.backlog = new BacklogMetadata(ledgers, unclosed::get, account::set, loop);
     }
 
     @Override
     public CompletableFuture<LedgerReader> open(LedgerId ledger) {
-        return backlog.open(ledger, ledgers, options);
+        return loop.<LedgerReader>adopt(backlog.open(ledger)).thenApply(reader -> {
+            unclosed.remove(ledger);
+            if (!reader.closed()) {
+                unclosed.put(ledger, reader);
+            }
+            if (unclosed.size() > UNCLOSED_MAX) {
+                unclosed.remove(unclosed.keySet().iterator().next());
+            }
+            return reader;
+        });
     }
 
-    // Each read of the metadata yields a new object, and comparing the contents would be too slow for every call.
-    @SuppressWarnings("ReferenceEquality")
     @Override
-    public void onCatchingUp(StreamMetadata metadata, long segmentStart) {
-        if (metadata != known) {
-            known = metadata;
-            prefetchedFrom = -1;
-            if (session != sessionId.getAsLong()) {
-                // Restored metadata can give the ids of ledgers another meaning.
-                session = sessionId.getAsLong();
-                backlog.clear();
-            }
+    public void onMetadata(StreamMetadata metadata) {
+        if (session != sessionId.getAsLong()) {
+            // Restored metadata can give the ids of ledgers another meaning. A reader in use watches its open ledger.
+            session = sessionId.getAsLong();
+            List<LedgerId> unended =
+                    metadata.unended().stream().map(SegmentInfo::ledger).toList();
+            unclosed.values().removeIf(reader -> reader.closed() || !unended.contains(reader.ledger()));
+            backlog.clear();
         }
-        if (prefetchedFrom != segmentStart && !backlog.isLoading()) {
-            prefetchedFrom = segmentStart;
-            backlog.prefetch(metadata.segments(), segmentStart)
-                    .onComplete(done -> backlog.trimToOneReader(), failure -> {
-                        prefetchedFrom = -1;
-                        LOG.debug("stream={} cannot prefetch ledger metadata: {}", metadata.id(), failure.getMessage());
-                    });
-        }
+        backlog.update(metadata.segments());
+    }
+
+    @Override
+    public void onConsuming(LongSupplier offset) {
+        backlog.addConsumer(offset);
     }
 
     @Override
     public void onReaderClosed() {
+        unclosed.clear();
         backlog.clear();
     }
 }

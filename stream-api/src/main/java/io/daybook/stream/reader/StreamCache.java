@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,6 @@ public final class StreamCache implements AutoCloseable {
     private static final long STREAM_BYTES = 8 << 10;
 
     private static final long SEGMENT_BYTES = 400;
-    private static final long PREFETCHED_LEDGER_BYTES = 1 << 10;
 
     private final StreamReaders readers;
     private final StreamMetadataStore store;
@@ -114,19 +114,24 @@ public final class StreamCache implements AutoCloseable {
     /** Opens a reader from a new snapshot, or during an outage from the last known metadata of a followed backlog. */
     public Promise<StreamReader> openReader(StreamId id, StartPosition start, ReaderOptions options) {
         Promise<Snapshot> state = start.kind() == StartPosition.Kind.OFFSET
-                ? Async.on(loops.of(id.value()), () -> shard(id).get(id).tailForReaderAt(start.value()))
+                ? Async.on(loops.of(id.value()), () -> shard(id).get(id).tailForReaderAt(start.value(), readers.seenTail(id)))
                         .thenApply(tail -> new Snapshot(readers.withOwnAppends(tail)))
                 : snapshot(id);
         return state.thenCompose(snapshot -> snapshot.openReader(start, options));
     }
 
-    /** Reads the ledger metadata of a cached stream's closed segments from {@code offset} on, in the background. */
-    public void prefetch(StreamId id, long offset) {
+    /**
+     * Keeps a stream cached, and prefetches the ledger metadata ahead of a consumer, until the result is run.
+     *
+     * @param offset returns the consumer's current offset; called on the stream's loop
+     */
+    public Runnable prefetch(StreamId id, LongSupplier offset) {
         Shard shard = shard(id);
-        shard.loop.run(() -> {
+        shard.loop.run(() -> shard.get(id).backlog().addConsumer(offset));
+        return () -> shard.loop.run(() -> {
             Entry entry = shard.entries.get(id);
             if (entry != null) {
-                entry.stream.prefetch(offset);
+                entry.stream.backlog().removeConsumer(offset);
             }
         });
     }
@@ -247,7 +252,7 @@ public final class StreamCache implements AutoCloseable {
             resize(
                     entry,
                     STREAM_BYTES
-                            + PREFETCHED_LEDGER_BYTES * stream.prefetchedLedgers()
+                            + stream.backlog().bytes()
                             + (metadata == null
                                     ? 0
                                     : SEGMENT_BYTES * metadata.segments().size()));

@@ -201,7 +201,7 @@ public final class StreamReaders {
         return new Source(
                 stream,
                 handle,
-                new DirectLedgers(ledgers, handle::sessionId, loop),
+                new DirectLedgers(ledgers, handle::sessionId, memory.newReader(), loop),
                 () -> handle.read(Deadline.after(loop.clock(), TIMEOUT)),
                 () -> queryTail(stream, handle, loop, false),
                 metadata -> false);

@@ -79,6 +79,10 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private @Nullable PendingRead pendingRead;
     // Whether the metadata is that of a backup which ends before the reader's position, and is not reconciled yet.
     private boolean awaitsRestore;
+    // Whether the reader has outlasted its first read.
+    private boolean consuming;
+    // Whether a read that no bookie could serve is about to be retried, with or without new metadata.
+    private boolean awaitsBookies;
     private boolean closed;
     // Written on the loop, and read from any thread.
     private volatile Delivery delivery;
@@ -148,6 +152,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
      */
     void start(boolean current) {
         metrics.readers.add(1);
+        ledgers.onMetadata(follower.metadata());
         follower.start(current);
         advance();
         scheduleStallCheck();
@@ -231,10 +236,17 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
 
     /** Prefetches the metadata of the backlog. A reader that is used for only one read does not pay for that. */
     private void prepareForOutage() {
+        if (!consuming && !closed && readAhead.offset() > startOffset) {
+            consuming = true;
+            ledgers.onConsuming(readAhead::offset);
+            prefetchUnended();
+        }
+    }
+
+    private void prefetchUnended() {
         SegmentInfo segment = currentSegment;
-        if (segment != null && segment.ended() && readAhead.offset() > startOffset) {
-            ledgers.onCatchingUp(follower.metadata(), segment.startOffset());
-            prefetcher.prefetch(follower.metadata(), SegmentInfo.State.OPEN);
+        if (segment != null && (consuming || segment.state() == SegmentInfo.State.OPEN)) {
+            prefetcher.prefetchAfter(segment, follower.metadata());
         }
     }
 
@@ -355,9 +367,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             if (cursor != null) {
                 cursor.update(segment);
             }
-            if (segment.state() == SegmentInfo.State.OPEN) {
-                prefetcher.prefetch(metadata, SegmentInfo.State.NEXT);
-            }
+            prefetchUnended();
             return;
         }
         abandonSegment();
@@ -397,6 +407,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
 
     private void open(SegmentInfo segment, long position) {
         currentSegment = segment;
+        awaitsBookies = false;
         int attempt = ++openAttempts;
         PositionToken token = hint;
         long entryHint = token != null && token.segment() == segment.seq() ? token.entry() : -1;
@@ -529,6 +540,17 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
         // Probably an empty segment was removed, or a bookie is unavailable. Retry with fresh metadata.
         loop.schedule(backoffNanos, follower::reload);
+        if (failed instanceof LedgerException.ReadFailed && !awaitsBookies) {
+            // The bookies may return before the metadata store does.
+            awaitsBookies = true;
+            int attempt = openAttempts;
+            loop.schedule(backoffNanos + CachedStream.SECOND_WAY_DELAY.toNanos(), () -> {
+                if (attempt == openAttempts) {
+                    awaitsBookies = false;
+                    advance();
+                }
+            });
+        }
         backoffNanos = Math.min(MAX_BACKOFF_NANOS, backoffNanos * 2);
     }
 
@@ -560,6 +582,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             return;
         }
         head = newer.head();
+        ledgers.onMetadata(newer);
         ReadHistory.Change change = history.update(newer, readAhead.position());
         awaitsRestore = change == ReadHistory.Change.UNDECIDED;
         switch (change) {
@@ -594,6 +617,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     public void onReadFailure(@Nullable Throwable readFailure) {
         if (readFailure instanceof StreamException.Deleted deleted) {
             fail(deleted);
+        } else if (awaitsBookies && readFailure instanceof StreamException.Unavailable) {
+            LOG.debug("stream={} is read with its known metadata: {}", stream, readFailure.getMessage());
         } else if (currentSegment == null
                 || (readFailure instanceof StreamException streamFailure
                         && isPermanent(streamFailure)
@@ -611,6 +636,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             if (!closed) {
                 // Other readers and writers may need the memory of an idle reader.
                 readAhead.trim();
+                prepareForOutage();
                 checkForStall();
                 scheduleStallCheck();
             }

@@ -190,7 +190,7 @@ final class TimeOrTxidSearch {
                     RecordBatch batch =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 long first = batch.header().baseOffset();
-                if (kind == Kind.TXID && !batch.header().control()) {
+                if (kind == Kind.TXID && batch.header().hasTxids()) {
                     for (ReadRecord each : batch.records(first)) {
                         if (each.txid() >= value) {
                             first = each.offset();

@@ -59,6 +59,7 @@ final class Follower implements StreamReader {
     private long lastUsedNanos;
 
     private TailShard.@Nullable FollowedStream joined;
+    private Runnable stopPrefetching = () -> {};
     private @Nullable Read current;
     private @Nullable TailWaiter tailWaiter;
     private @Nullable StreamException closeReason;
@@ -95,6 +96,9 @@ final class Follower implements StreamReader {
             if (closeReason == null) {
                 openedNanos = loop.clock().nanos();
                 tails.onFollowerOpened(this);
+                if (stream instanceof MetadataCache.Prefetching cached) {
+                    stopPrefetching = cached.prefetchMetadata(this::offset);
+                }
                 switchToSharedTail();
                 closeReaderWhenIdle();
             }
@@ -318,9 +322,6 @@ final class Follower implements StreamReader {
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
         sharers = 0;
-        if (stream instanceof MetadataCache.Prefetching cached) {
-            cached.prefetchMetadata(offset);
-        }
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
         Promise<Records> next = loop.adopt(reader.next(read.maxRecords(), read.maxBytes(), wait));
         Futures.whenDone(next, loop, (records, failure) -> {
@@ -425,6 +426,7 @@ final class Follower implements StreamReader {
             fail(current, reason);
         }
         closeReader();
+        stopPrefetching.run();
         readerMemory.close();
         tails.closed(this);
         if (joined != null) {
