@@ -1,7 +1,9 @@
 package io.daybook.ledger.read;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerEntry;
@@ -20,6 +22,7 @@ import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.ReplicaSelector;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Reads entries with one request to one bookie, and falls back to other replicas. It starts with the bookie that
  * {@link ReplicaSelector} prefers, moves to the next after an error, and sends a speculative read when a bookie is
  * slow. If no bookie returns the first entry, it refreshes the ledger's metadata and retries once if the ensemble has
- * changed (R62).
+ * changed (R62). While the metadata store does not respond, it asks all bookies for a confirmed entry of a stream.
  *
  * <p>One response can carry several entries in two ways. A strided read works if every bookie advertises it; in a
  * striped ledger its entries are one ensemble size apart. BookKeeper's batch read works if the ledger is not striped.
@@ -46,6 +49,19 @@ final class ReplicaReader {
 
     /** The approximate size of an entry in a response beyond its payload, in bytes. */
     static final int RECORD_OVERHEAD = 64;
+
+    /** How long a read waits for the metadata before each search of all bookies. */
+    private static final Duration METADATA_WAIT = Duration.ofMillis(500);
+
+    /** The key of the custom metadata that marks the ledgers of streams. */
+    private static final String STREAM_KEY = "daybook.stream";
+
+    /** Which bookies a read asks. */
+    private enum Scope {
+        KNOWN_ENSEMBLE,
+        REFRESHED_ENSEMBLE,
+        ALL_BOOKIES
+    }
 
     private final LedgerId ledger;
     private final Replication replication;
@@ -70,6 +86,9 @@ final class ReplicaReader {
     private Loop.@Nullable Timer timer;
 
     private long timerAtNanos;
+
+    /** The metadata request that a search of all bookies has overtaken. Until it ends, reads start with such a search. */
+    private @Nullable Promise<Void> overtaken;
 
     ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop clientLoop, Loop loop) {
         this.ledger = ledger;
@@ -131,7 +150,13 @@ final class ReplicaReader {
             long last,
             long bytesMax,
             BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result) {
-        start(new Read(first, stride, last, bytesMax, result, false));
+        Read read = new Read(first, stride, last, bytesMax, result, Scope.KNOWN_ENSEMBLE);
+        if (overtaken != null && !overtaken.isDone() && read.mayAskAllBookies()) {
+            inFlight.add(read);
+            read.askAllBookies(overtaken, () -> start(read));
+        } else {
+            start(read);
+        }
     }
 
     /** Fails all reads in flight with {@code why}. */
@@ -146,6 +171,13 @@ final class ReplicaReader {
         inFlight.add(read);
         read.tryNextBookie();
         scheduleHedgeCheck();
+    }
+
+    private Fragment withAllBookies(Fragment fragment) {
+        Set<BookieId> all = new LinkedHashSet<>(fragment.bookies());
+        all.addAll(clientLoop.membership().writable().keySet());
+        all.addAll(clientLoop.membership().readOnly().keySet());
+        return new Fragment(fragment.firstEntry(), List.copyOf(all));
     }
 
     // ---- speculative reads
@@ -195,7 +227,7 @@ final class ReplicaReader {
         private final long last;
         private final long bytesMax;
         private final BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result;
-        private final boolean metadataRefreshed;
+        private final Scope scope;
         private final Fragment fragment;
         private final ReplicaSelector.Search search;
         private long responseNanos;
@@ -203,27 +235,24 @@ final class ReplicaReader {
         /** Why the latest request of this read failed, or null if none has failed. */
         private @Nullable String lastProblem;
 
-        /**
-         * Creates the read.
-         *
-         * @param metadataRefreshed whether the ledger's metadata was already refreshed for this read
-         */
         Read(
                 long first,
                 int stride,
                 long last,
                 long bytesMax,
                 BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result,
-                boolean metadataRefreshed) {
+                Scope scope) {
             this.first = first;
             this.stride = stride;
             this.last = last;
             this.bytesMax = bytesMax;
             this.result = result;
-            this.metadataRefreshed = metadataRefreshed;
+            this.scope = scope;
             this.fragment = tail.metadata().fragmentOf(first);
-            this.search =
-                    replicas.search(ledger, replication, fragment, first, payloadBytes + RECORD_OVERHEAD, last > first);
+            Fragment asked = scope == Scope.ALL_BOOKIES ? withAllBookies(fragment) : fragment;
+            int size = asked.bookies().size();
+            Replication copies = scope == Scope.ALL_BOOKIES ? new Replication(size, size, size) : replication;
+            this.search = replicas.search(ledger, copies, asked, first, payloadBytes + RECORD_OVERHEAD, last > first);
         }
 
         void tryNextBookie() {
@@ -273,7 +302,7 @@ final class ReplicaReader {
                                     String.valueOf(failure));
                             // A bookie that does not support batch reads closes the connection.
                             useBatchReads = false;
-                            start(new Read(first, 1, first, bytesMax, result, metadataRefreshed));
+                            start(new Read(first, 1, first, bytesMax, result, scope));
                         } else {
                             lastProblem = failure == null ? null : failure.getMessage();
                             onBookieFailed(bookie, String.valueOf(failure));
@@ -391,18 +420,73 @@ final class ReplicaReader {
         // ---- no bookie returned the entry
 
         private void onAllBookiesTried() {
-            if (metadataRefreshed) {
+            if (scope == Scope.ALL_BOOKIES) {
+                // This proves no loss. The read that started the search decides how to fail.
+                if (inFlight.remove(this)) {
+                    result.accept(null, null);
+                }
+            } else if (scope == Scope.REFRESHED_ENSEMBLE) {
                 fail(notFoundFailure());
-                return;
+            } else if (mayAskAllBookies()) {
+                searchUntilRefreshed(tail.syncMetadata());
+            } else {
+                retryIfMoved(tail.syncMetadata());
             }
-            Futures.whenDone(tail.syncMetadata(), loop, (fresh, failure) -> {
+        }
+
+        /**
+         * All copies of a confirmed entry are equal, unless a metadata restore has reused the ledger's id. The reader of
+         * a stream detects that, because each entry names its stream and segment.
+         */
+        boolean mayAskAllBookies() {
+            return first <= tail.lastAddConfirmed() && tail.metadata().custom().containsKey(STREAM_KEY);
+        }
+
+        /** Finds an entry that repairs have moved, or whose bookies have returned, without the metadata store. */
+        private void searchUntilRefreshed(Promise<Void> refresh) {
+            Promise<Void> prompt = Async.withTimeout(loop, METADATA_WAIT, "refreshing the metadata", refresh);
+            Futures.whenDone(prompt, loop, (fresh, failure) -> {
+                if (!inFlight.contains(this)) {
+                    return;
+                }
+                if (failure == null || failure instanceof LedgerException.NoSuchLedger) {
+                    retryIfMoved(refresh);
+                } else {
+                    askAllBookies(refresh, () -> {
+                        if (refresh.isDone()) {
+                            retryIfMoved(refresh);
+                        } else {
+                            searchUntilRefreshed(refresh);
+                        }
+                    });
+                }
+            });
+        }
+
+        void askAllBookies(Promise<Void> refresh, Runnable notFound) {
+            BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> searched = (entries, closed) -> {
+                if (entries != null) {
+                    overtaken = refresh;
+                    inFlight.remove(this);
+                    result.accept(entries, null);
+                } else if (closed != null) {
+                    fail(closed);
+                } else {
+                    notFound.run();
+                }
+            };
+            start(new Read(first, stride, last, bytesMax, searched, Scope.ALL_BOOKIES));
+        }
+
+        private void retryIfMoved(Promise<Void> refresh) {
+            Futures.whenDone(refresh, loop, (fresh, failure) -> {
                 if (failure != null && search.certain()) {
                     // The metadata may be stale, so the entry cannot be declared lost.
                     fail(refreshFailure(failure));
                 } else if (tail.metadata().fragmentOf(first).equals(fragment)) {
                     fail(notFoundFailure());
                 } else if (inFlight.remove(this)) {
-                    start(new Read(first, stride, Math.min(last, fragmentEnd(first)), bytesMax, result, true));
+                    start(new Read(first, stride, Math.min(last, fragmentEnd(first)), bytesMax, result, Scope.REFRESHED_ENSEMBLE));
                 }
             });
         }

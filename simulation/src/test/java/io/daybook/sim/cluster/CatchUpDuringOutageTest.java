@@ -1,6 +1,7 @@
 package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
@@ -20,6 +21,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
@@ -132,6 +134,7 @@ class CatchUpDuringOutageTest {
         assertThat(done).isNotDone();
         world.network().healAll();
 
+        assertThat(world.runUntil(done::isDone, Duration.ofSeconds(10))).isTrue();
         world.await(done);
     }
 
@@ -185,6 +188,7 @@ class CatchUpDuringOutageTest {
         world.runFor(Duration.ofMinutes(2));
 
         consumer.readUntil(tail);
+        assertThatThrownBy(() -> consumer.readUntil(tail + 1)).isInstanceOf(StreamException.Unavailable.class);
     }
 
     private void readAfterRepairs(Route route, int lostBookies) {

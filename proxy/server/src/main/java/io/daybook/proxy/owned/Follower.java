@@ -95,10 +95,10 @@ final class Follower implements StreamReader {
         loop.execute(() -> {
             if (closeReason == null) {
                 openedNanos = loop.clock().nanos();
-                tails.onFollowerOpened(this);
                 if (stream instanceof MetadataCache.Prefetching cached) {
                     stopPrefetching = cached.prefetchMetadata(this::offset);
                 }
+                tails.onFollowerOpened(this);
                 switchToSharedTail();
                 closeReaderWhenIdle();
             }
@@ -240,6 +240,8 @@ final class Follower implements StreamReader {
         Records records = tail.take(offset, read.maxRecords(), read.maxBytes());
         if (records != null) {
             deliver(read, records, records.endOffset(offset));
+        } else if (tail.outage() != null) {
+            fail(read, tail.outage());
         } else if (remainingNanos(read) == 0) {
             complete(read, Records.NONE);
         } else {

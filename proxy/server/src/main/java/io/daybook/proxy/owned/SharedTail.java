@@ -45,6 +45,7 @@ final class SharedTail {
     private long bufferedBytes;
     // The offset after the last buffered record, or -1 until the reader is open.
     private volatile long next = -1;
+    private @Nullable Throwable outage;
     private boolean closed;
 
     /** A listener that is notified when the shared tail stops. */
@@ -117,7 +118,7 @@ final class SharedTail {
      * Handles a failed read. The metadata may be restored from a backup during an outage, and only a reader that was
      * opened before the outage can detect that. This reader is therefore kept after an Unavailable failure, while a
      * request for the tail waits for the outage to end. If that request also fails with Unavailable, the followers
-     * fail.
+     * that wait at the tail fail. Those that are catching up continue.
      */
     private void onFailure(StreamReader from, Throwable failure) {
         if (closed || !(failure instanceof StreamException.Unavailable)) {
@@ -126,11 +127,20 @@ final class SharedTail {
         }
         Futures.whenDone(loop.adopt(stream.tail()), loop, (tail, stillFailing) -> {
             if (stillFailing instanceof StreamException.Unavailable) {
-                end(stillFailing);
-            } else if (!closed) {
+                outage = stillFailing;
+                wake();
+                outage = null;
+            }
+            if (!closed) {
                 read(from);
             }
         });
+    }
+
+    /** Returns why the followers that are being woken should stop waiting for records, or null. */
+    @Nullable
+    Throwable outage() {
+        return outage;
     }
 
     /** Keeps polling a sealed stream, because a metadata restore can undo the seal and lose the buffered records. */
