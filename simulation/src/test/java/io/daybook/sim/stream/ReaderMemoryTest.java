@@ -45,6 +45,31 @@ class ReaderMemoryTest {
         assertThat(namespace.memory().usedBytes()).isZero();
     }
 
+    @Test
+    void chargesTheMetadataOfABacklogAsItIsPrefetched() {
+        StreamWorld world = new StreamWorld(1);
+        Namespace namespace = world.process("a");
+        world.await(namespace.create("s"));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        for (int i = 0; i < 140; i++) {
+            world.await(writer.append(LogRecord.of("r")));
+            world.await(writer.roll());
+        }
+        StreamReader reader = world.await(namespace.openReader("s"));
+        world.sim.runFor(Duration.ofSeconds(5));
+        world.await(reader.next(1, 1, Duration.ZERO));
+        world.await(reader.next(1, 1, Duration.ZERO));
+        world.sim.runFor(Duration.ofSeconds(1));
+        long afterFirstRound = namespace.memory().usedBytes();
+
+        world.sim.runFor(Duration.ofSeconds(2));
+        assertThat(namespace.memory().usedBytes()).isGreaterThan(afterFirstRound);
+
+        reader.close();
+        world.sim.runFor(Duration.ofSeconds(1));
+        assertThat(namespace.memory().usedBytes()).isZero();
+    }
+
     @ParameterizedTest
     @MethodSource("seeds")
     void deliversEveryRecordWhileFreeMemoryVaries(long seed) {
