@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.ledger.DigestType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -73,7 +74,28 @@ class WriterOutageTest {
         assertThat(within(RECONNECT, append).firstOffset()).isOne();
     }
 
-    @Test
+        @Test
+    void continuesIfTheOutageBeginsAtAnyStepOfARoll() {
+        cluster.proxies().forEach(each -> each.node().kill());
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        for (int step = 0; step < 40; step++) {
+            // Another digest requires a roll for which no segment is prepared.
+            DigestType digest = step % 2 == 0 ? DigestType.CRC32 : DigestType.CRC32C;
+            world.await(client.configure("s", config -> config.toBuilder().digestType(digest).build()));
+            world.runFor(Duration.ofMillis(step));
+            world.metadata().outage(true);
+            world.runFor(Duration.ofMillis(200));
+
+            assertThat(within(RECONNECT, writer.append(RECORD)).firstOffset()).isEqualTo(2L * step + 1);
+
+            world.metadata().outage(false);
+            world.runFor(RECONNECT);
+            world.await(writer.append(RECORD));
+        }
+        assertThat(world.await(client.describe("s")).segments()).hasSize(41);
+    }
+
+@Test
     void timesAppendsOutAndContinuesAfterThem() {
         StreamWriter writer = open(WriterOptions.DEFAULT);
         isolate("client");

@@ -57,9 +57,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>ENDED can follow every state.
  *
- * <p>A roll needs a successor segment. Usually the successor has been prepared and listed in the metadata in advance.
+ * <p>A roll needs a successor segment. The successor is first prepared, which lists it in the metadata.
  * The roll then delays appends by only one round trip, for the end marker, and the old ledger is closed and the
- * metadata updated in the background. Without a prepared successor, appends wait for the metadata update (SWITCHING).
+ * metadata updated in the background, so a metadata outage stops no append. Only an explicit {@link #roll} without a
+ * prepared successor makes appends wait for the metadata update (SWITCHING), so that its caller sees the new segment.
  *
  * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
  * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
@@ -490,8 +491,10 @@ final class SegmentChain implements OwnerLease.Listener {
         boolean paused = now - rollPausedUntil < 0;
         Successor ready = successor;
         boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
-        if (forced || segment.isFull(now)) {
-            if (!paused && (forced || env.rollBudget().tryAcquire())) {
+                if (forced || segment.isFull(now)) {
+            if (!paused && ready == null && rolls.isEmpty()) {
+                awaitSuccessor(ledgers.prepare());
+            } else if (!paused && (forced || env.rollBudget().tryAcquire())) {
                 if (ready != null) {
                     rollIfUsable(segment, ready);
                 } else {
@@ -578,7 +581,7 @@ final class SegmentChain implements OwnerLease.Listener {
             } else if (state != State.WRITING || closing || !segment().writable()) {
                 ledgers.discard(created.ledger());
             } else {
-                // An unlisted successor is created only when the roll is due, so roll now.
+                // An unlisted successor is created only for an explicit roll, so roll now.
                 successor = created;
                 metadataBusy = false;
                 SegmentWriter old = segment();
