@@ -127,7 +127,35 @@ class RecordPartsTest {
                 .isEqualTo(RECORDS);
     }
 
+        @Test
+    void storesOnlyTheRestOfAppendThatProducerDivides() {
+        StreamWriter first = world.await(world.process("b").openWriter("s"));
+        append(first, 0, 2, false);
+        world.sim.runUntil(() -> first.committedTail() > 100, Duration.ofMinutes(1));
+        world.sim.node("b").kill();
+        world.await(namespace.configure("s", config -> StreamConfig.DEFAULT));
+        StreamWriter next = takeOver();
+        assertThat(next.committedTail()).isLessThan(COUNT);
+
+        for (int from : new int[] {0, 1}) {
+            EncodedRecords piece = EncodedRecords.encode(RECORDS.subList(from, from == 0 ? 1 : COUNT), Codec.NONE);
+            world.await(next.append(
+                    new RecordParts(List.of(piece), new Standing(false, true)),
+                    AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, from))));
+        }
+
+        assertThat(world.readAll(namespace, "s")).extracting(record -> LogRecord.of(record.text())).isEqualTo(RECORDS);
+    }
+
     @Test
+    void refusesPartsThatReuseNumbersOfCompleteAppend() {
+        StreamWriter writer = takeOver();
+        world.await(appendWhole(writer, 0, 2));
+
+        assertOutOfOrder(append(writer, 0, 2, false));
+    }
+
+@Test
     void keepsBoundariesOfMergedAppendsAcrossTakeovers() {
         StreamWriter first = takeOver();
         for (int i = 0; i < 7; i++) {

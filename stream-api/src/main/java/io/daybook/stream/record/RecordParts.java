@@ -12,7 +12,8 @@ import java.util.List;
  * <ul>
  *   <li>The parts get consecutive offsets, but a failure can leave only the first parts stored. A retry with the same
  *       record numbers then stores the rest.
- *   <li>Only a repetition of one of the producer's last five appends counts as a retry.
+ *   <li>Only a repetition of one of the producer's last five appends counts as a retry, unless the producer
+ *       keeps its numbers; see {@link Standing}.
  *   <li>The stream's record size limit does not apply, because the caller has limited the compressed size instead.
  * </ul>
  *
@@ -30,10 +31,10 @@ public final class RecordParts extends AbstractList<LogRecord> implements Immuta
      *
      * @param oldest whether the producer will not retry an earlier append. A stream that does not know the producer
      *     then accepts any sequence number.
-     * @param divided whether the producer has cut the append out of a larger one, and kept the numbers of the records.
-     *     It is then a retry wherever it begins and ends.
+     * @param keepsNumbers whether the producer never gives a stored record's number to another record. It may then
+     *     divide an append before it retries.
      */
-    public record Standing(boolean oldest, boolean divided) {
+    public record Standing(boolean oldest, boolean keepsNumbers) {
         /** Nothing is known. */
         public static final Standing NONE = new Standing(false, false);
     }

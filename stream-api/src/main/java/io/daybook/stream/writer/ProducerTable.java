@@ -255,7 +255,7 @@ final class ProducerTable {
                             .formatted(stream, number.sequence(), number.producer()));
         }
         long next = state.assigned + 1;
-        boolean retry = records.standing().divided() || state.recentAppends.isRetry(number.sequence(), records, next);
+        boolean retry =  state.recentAppends.isRetry(number.sequence(), records, next);
         return retry && number.sequence() >= state.start
                 ? null
                 : new StreamException.SequenceGap(
@@ -452,12 +452,9 @@ final class ProducerTable {
                     ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
                     : clampToRecent(entry.getLastUsedMs());
             for (ProducerRun run : entry.getEarlierList()) {
-                if (run.getCount() == 0) {
-                    producer.recentAppends.load(run);
-                } else {
-                    producer.assign(run.getSequence(), run.getFirstOffset(), run.getCount(), run.getAppends());
-                }
+                producer.assign(run.getSequence(), run.getFirstOffset(), run.getCount(), run.getAppends());
             }
+            entry.getBoundariesList().forEach(producer.recentAppends::load);
             for (ProducerResult result : entry.getRecentList()) {
                 producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount(), 1);
             }

@@ -3,13 +3,13 @@ package io.daybook.stream.writer;
 import io.daybook.stream.record.FrameEnd;
 import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.proto.ProducerEntry;
-import io.daybook.stream.record.proto.ProducerRun;
+import io.daybook.stream.record.proto.AppendBoundary;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Where the last appends of a producer that numbers its records begin and end. After a failure, some Kafka clients use
- * the same numbers for other records, so only an append with the same boundaries counts as a retry.
+ * the same numbers for other records, so their retries must have the same boundaries.
  *
  * <p>The known appends are consecutive, and end at the producer's next number. Earlier releases stored no boundaries.
  *
@@ -54,7 +54,10 @@ final class RecentAppends {
     /** Returns whether an append that begins before the producer's next number is a retry. */
     boolean isRetry(long first, RecordParts records, long next) {
         long end = first + records.size();
-        long knownFrom = next;
+                if (records.standing().keepsNumbers() && (end <= next || unfinished || records.parts().size() > 1)) {
+            return true;
+        }
+long knownFrom = next;
         for (int i = appends.size() - 1; i >= Math.max(0, appends.size() - RETRIABLE_MAX); i--) {
             Append append = appends.get(i);
             if (append.first() == first) {
@@ -73,7 +76,7 @@ final class RecentAppends {
     }
 
     /**
-     * Adds the boundaries up to the number {@code last} to a snapshot, as empty runs.
+     * Adds the boundaries up to the number {@code last} to a snapshot.
      *
      * @param all false to add only an unfinished append, which saves space
      */
@@ -83,15 +86,15 @@ final class RecentAppends {
         int kept = all ? RETRIABLE_MAX : cut ? 1 : 0;
         for (int i = Math.max(0, begun - kept); i < begun; i++) {
             Append append = appends.get(i);
-            entry.addEarlier(ProducerRun.newBuilder()
+            entry.addBoundaries(AppendBoundary.newBuilder()
                     .setSequence(append.first())
-                    .setFirstOffset(cut && i == begun - 1 ? append.firstPartBytes() : 0));
+                    .setFirstPartBytes(cut && i == begun - 1 ? append.firstPartBytes() : 0));
         }
     }
 
     /** Restores a boundary that {@link #addTo} has written. */
-    void load(ProducerRun run) {
-        appends.add(new Append(run.getSequence(), run.getFirstOffset()));
-        unfinished = run.getFirstOffset() > 0;
+    void load(AppendBoundary boundary) {
+        appends.add(new Append(boundary.getSequence(), boundary.getFirstPartBytes()));
+        unfinished = boundary.getFirstPartBytes() > 0;
     }
 }

@@ -171,7 +171,6 @@ final class PendingProduce {
                 }
             } catch (RuntimeException failure) {
                 batch.charge().close();
-                batch.arrival().onFailure(failure);
                 if (failure instanceof StreamException.TooLarge || failure instanceof ApiException) {
                     // The batch may have been decompressed before it was refused.
                     bytesInTurn = TURN_BYTES;
@@ -311,7 +310,6 @@ final class PendingProduce {
         try {
             stored = append.stored().join();
         } catch (CompletionException failure) {
-            append.arrival().onFailure(Futures.cause(failure));
             fail(append.topic(), result, ProduceErrors.of(Futures.cause(failure)));
             return;
         }

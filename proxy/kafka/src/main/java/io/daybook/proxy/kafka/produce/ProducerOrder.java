@@ -1,9 +1,8 @@
 package io.daybook.proxy.kafka.produce;
 
+import io.daybook.stream.record.RecordParts.Standing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.daybook.stream.StreamException;
-import io.daybook.stream.record.RecordParts.Standing;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -23,14 +22,12 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Its sequence number repeats or precedes that of the previous batch. Clients start a retry with their oldest
  *       batch.
- *   <li>The connection has no unacknowledged batch before it, and the batch may be from kafkajs: the request has an old
+ *   <li>The connection has no unacknowledged batch before it,  and the batch may be from kafkajs: the request has an old
  *       version, and the batch has the leader epoch 0, where Java clients write -1. kafkajs must be spared a retry, in
  *       which it would assign records without a key to other partitions, and could lose them. If such a client does
  *       have an earlier batch at the previous leader, the partition later refuses that batch as out of order.
  * </ul>
- *
- * <p>This class also recognizes the batches into which a client divides one that was too large. An earlier attempt may
- * have stored their records before the limit was lowered. kafkajs instead uses the same numbers for other records.
+
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -38,30 +35,14 @@ final class ProducerOrder {
     private static final short OLD_VERSION_MAX = 7;
     private static final int TRACKED_MAX = 10_000;
     // The positions of fields in a batch header.
-    private static final int LEADER_EPOCH_INDEX = 12;
-    private static final int PRODUCER_ID_INDEX = 43;
+        private static final int LEADER_EPOCH_INDEX = 12;
+private static final int PRODUCER_ID_INDEX = 43;
     private static final int EPOCH_INDEX = 51;
     private static final int SEQUENCE_INDEX = 53;
 
     // The latest batch of each producer and partition, until it is acknowledged.
     private final Map<Key, Arrival> unacknowledged = new LinkedHashMap<>();
-    // The numbers of batches that were too large, until they are acknowledged.
-    private final Map<Key, Numbers> tooLarge = new LinkedHashMap<>();
     private boolean overflowed;
-
-    /** The sequence numbers from {@code first} up to, but not including, {@code end}. */
-    private record Numbers(int first, int end) {
-        static final Numbers NONE = new Numbers(0, 0);
-
-        Numbers span(Numbers other) {
-            return new Numbers(
-                    follows(first, other.first) ? other.first : first, follows(other.end, end) ? other.end : end);
-        }
-
-        boolean contains(Numbers other) {
-            return !follows(first, other.first) && !follows(other.end, end);
-        }
-    }
 
     /** Has a hash of the topic's name, because the name has not been validated and may be long. */
     private record Key(long producer, short epoch, UUID topic, int partition) {}
@@ -70,27 +51,24 @@ final class ProducerOrder {
     Arrival arrive(String topic, PartitionProduceData data, short version) {
         if (!(data.records() instanceof MemoryRecords records)
                 || records.sizeInBytes() < DefaultRecordBatch.RECORD_BATCH_OVERHEAD) {
-            return new Arrival(null, Numbers.NONE, Standing.NONE);
+            return new Arrival(null, 0, Standing.NONE);
         }
         ByteBuffer header = records.buffer().slice();
         long producer = header.getLong(PRODUCER_ID_INDEX);
         if (producer < 0) {
-            return new Arrival(null, Numbers.NONE, Standing.NONE);
+            return new Arrival(null, 0, Standing.NONE);
         }
         Key key = new Key(
                 producer, header.getShort(EPOCH_INDEX), UUID.nameUUIDFromBytes(topic.getBytes(UTF_8)), data.index());
         int sequence = header.getInt(SEQUENCE_INDEX);
         Arrival previous = unacknowledged.remove(key);
-        Numbers numbers = new Numbers(sequence, sequence + header.getInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET));
         boolean likeKafkaJs = version <= OLD_VERSION_MAX && header.getInt(LEADER_EPOCH_INDEX) == 0;
-        boolean oldest = previous == null ? likeKafkaJs && !overflowed : !follows(sequence, previous.numbers.first());
-        Numbers refused = tooLarge.get(key);
-        boolean divided = !likeKafkaJs && refused != null && refused.contains(numbers);
+        boolean oldest = previous == null ? likeKafkaJs && !overflowed : !follows(sequence, previous.sequence);
         if (unacknowledged.size() == TRACKED_MAX) {
             unacknowledged.remove(unacknowledged.keySet().iterator().next());
             overflowed = true;
         }
-        Arrival arrival = new Arrival(key, numbers, new Standing(oldest, divided));
+        Arrival arrival = new Arrival(key, sequence, new Standing(oldest, !likeKafkaJs));
         unacknowledged.put(key, arrival);
         return arrival;
     }
@@ -103,38 +81,23 @@ final class ProducerOrder {
     /** One batch that has arrived. */
     final class Arrival {
         private final @Nullable Key key;
-        private final Numbers numbers;
+        private final int sequence;
         private final Standing standing;
 
-        private Arrival(@Nullable Key key, Numbers numbers, Standing standing) {
+        private Arrival(@Nullable Key key, int sequence, Standing standing) {
             this.key = key;
-            this.numbers = numbers;
+            this.sequence = sequence;
             this.standing = standing;
         }
 
-        Standing standing() {
+                Standing standing() {
             return standing;
-        }
-
-        /** Records that the batch has failed. */
-        void onFailure(Throwable cause) {
-            if (key != null && cause instanceof StreamException.TooLarge) {
-                tooLarge.merge(key, numbers, Numbers::span);
-                if (tooLarge.size() > TRACKED_MAX) {
-                    tooLarge.remove(tooLarge.keySet().iterator().next());
-                }
-            }
         }
 
         /** Records that the batch is acknowledged. */
         void onStored() {
             if (key != null) {
                 unacknowledged.remove(key, this);
-                // Forget the numbers only after the last divided batch: later batches can be acknowledged before it.
-                Numbers refused = tooLarge.get(key);
-                if (refused != null && standing.divided() && !follows(refused.end(), numbers.end())) {
-                    tooLarge.remove(key);
-                }
             }
         }
     }

@@ -278,20 +278,18 @@ final class ProduceHandlerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void storesOnlyNewRecordsOfBatchThatClientDivides(boolean interleaved) throws IOException {
+    void reportsOffsetOfResumedBatchOnlyIfItsPartsAreAdjacent(boolean interleaved) throws IOException {
         DAYBOOK.create(topic);
-        // Leaves the same records as a proxy that fails after the first part, before the limit is lowered.
-        client.call(idempotent(0, 0, 2));
+        // Leaves the same state as a proxy that fails after the first part.
+        client.call(compressedZeros(2, 1_500_000));
         if (interleaved) {
             client.call(plain(0, 1));
         }
-        assertFails(client.call(compressedZeros(3, 5 << 20)), Errors.MESSAGE_TOO_LARGE);
 
-        assertThat(client.call(idempotent(0, 0, 1)).baseOffset()).isZero();
         for (int attempt = 0; attempt < 2; attempt++) {
-            PartitionProduceResponse response = client.call(idempotent(0, 1, 2));
+            PartitionProduceResponse response = client.call(compressedZeros(3, 1_500_000));
             assertThat(response.errorCode()).isZero();
-            assertThat(response.baseOffset()).isEqualTo(interleaved ? -1 : 1);
+            assertThat(response.baseOffset()).isEqualTo(interleaved ? -1 : 0);
         }
         assertThat(client.call(idempotent(0, 3, 1)).baseOffset()).isEqualTo(interleaved ? 4 : 3);
     }
@@ -374,25 +372,44 @@ final class ProduceHandlerTest {
     }
 
     @Test
-    void acknowledgesOnlyRepetitionsOfLastFiveBatches() throws IOException {
+    void acknowledgesOnlyRepetitionsOfLastFiveBatchesOfKafkaJs() throws IOException {
         DAYBOOK.create(topic);
         for (int i = 0; i < 6; i++) {
-            client.call(idempotent(0, 2 * i, 2));
+            callLikeKafkaJs(2 * i, 2);
         }
 
-        assertFails(client.call(idempotent(0, 0, 2)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertFails(client.call(idempotent(0, 10, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertFails(client.call(idempotent(0, 11, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertFails(client.call(idempotent(0, 8, 4)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-        assertThat(client.call(idempotent(0, 2, 2)).baseOffset()).isEqualTo(2);
+        assertFails(callLikeKafkaJs(0, 2), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(callLikeKafkaJs(10, 1), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(callLikeKafkaJs(11, 1), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(callLikeKafkaJs(8, 4), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(callLikeKafkaJs(2, 2).baseOffset()).isEqualTo(2);
     }
 
     @Test
-    void refusesLargeBatchThatReusesNumbersOfCompleteBatch() throws IOException {
+    void reportsDuplicateWhoseOffsetsAreForgotten() throws IOException {
         DAYBOOK.create(topic);
-        client.call(idempotent(0, 0, 2));
+        for (int i = 0; i < 8; i++) {
+            client.call(idempotent(0, i, 1));
+            client.call(plain(0, 1));
+        }
 
-        assertFails(client.call(compressedZeros(3, 1_500_000)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 0, 1)), Errors.DUPLICATE_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void recognizesStoredBatchThatJavaClientDividesOnAnotherConnection() throws IOException {
+        DAYBOOK.create(topic);
+        client.call(idempotent(0, 0, 4));
+
+        try (ProduceClient other = new ProduceClient(PROXIES.first())) {
+            assertThat(other.call(idempotent(0, 0, 2)).baseOffset()).isZero();
+            assertThat(other.call(idempotent(0, 2, 2)).baseOffset()).isEqualTo(2);
+        }
+    }
+
+    private PartitionProduceResponse callLikeKafkaJs(int first, int count) throws IOException {
+        client.send(likeKafkaJs(first, count), (short) 7);
+        return client.receive();
     }
 
     @Test
