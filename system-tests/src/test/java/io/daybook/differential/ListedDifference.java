@@ -43,6 +43,8 @@ public enum ListedDifference {
     NEWEST_RECORDS("the newest records to a later fetch", ""),
     SLOW_STORAGE("**Slow storage** causes retriable errors", "retry of (FETCH|LIST_OFFSETS|.* NOT_COORDINATOR).* with slow storage"),
     UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS.*"),
+    /** {@link ProduceSteps} retries only the batches that a stock client would. */
+    OLDER_RETRIES("Retries of older or divided batches", ""),
     /** {@link OffsetSteps} does not request it after a deletion. */
     LARGEST_TIMESTAMP("the largest excludes deleted records", ""),
     /** {@link TopicSteps} waits for a size. */

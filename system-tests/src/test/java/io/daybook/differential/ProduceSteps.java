@@ -22,8 +22,8 @@ import org.apache.kafka.common.requests.ProduceResponse;
 /** Sends single Produce requests: plain and idempotent batches, retries, and batches that a broker must refuse. */
 final class ProduceSteps {
     private static final int NO_SEQUENCE = -1;
-    // More than the five batches that a broker remembers.
-    private static final int RETRIED_BATCHES = 8;
+    // The most that a stock client has in flight; see ListedDifference.OLDER_RETRIES.
+    private static final int RETRIED_BATCHES = 5;
     private static final int FIRST_VERSION_WITH_IDS = 13;
 
     /** A batch, which each broker receives with its own producer id. */

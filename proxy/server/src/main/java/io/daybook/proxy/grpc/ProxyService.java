@@ -47,16 +47,11 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
                                 (result, canStore) -> PingResponse.newBuilder()
                                         .setInstanceId(result.instanceId())
                                         .setStalled(result.stalled())
-                                        .setUnknownFields(changes(result))
+                                        .setChanges(result.changes())
                                         .setCanStore(canStore)),
                 PingResponse.Builder::build);
     }
 
-    private static UnknownFieldSet changes(PingResult result) {
-        return UnknownFieldSet.newBuilder()
-                .addField(PingResult.CHANGES_FIELD, UnknownFieldSet.Field.newBuilder().addVarint(result.changes()).build())
-                .build();
-    }
 
     @Override
     public void owned(OwnedRequest request, StreamObserver<OwnedList> client) {

@@ -9,9 +9,6 @@ package io.daybook.proxy.owned;
  *     stream or of the proxies; 0 if it is unknown
  */
 public record PingResult(String instanceId, boolean stalled, long changes) {
-    /** The number of the field of {@code PingResponse} that has the changes. Only proxies use it. */
-    public static final int CHANGES_FIELD = 4;
-
     /** Stands for a refused connection. */
     public static final PingResult REFUSED = new PingResult("", false);
 

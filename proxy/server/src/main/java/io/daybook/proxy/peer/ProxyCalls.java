@@ -160,7 +160,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                                 address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response)),
                         executor)
                 .whenComplete((response, failure) -> pinged = true)
-                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled(), changes(response)))
+                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled(), response.getChanges()))
                 .exceptionallyCompose(failure -> isRefusal(failure)
                         ? CompletableFuture.completedFuture(PingResult.REFUSED)
                         : CompletableFuture.failedFuture(failure));
@@ -174,10 +174,6 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                 .thenApply(PingResponse::getCanStore);
     }
 
-    private static long changes(PingResponse response) {
-        List<Long> values = response.getUnknownFields().getField(PingResult.CHANGES_FIELD).getVarintList();
-        return values.isEmpty() ? 0 : values.get(0);
-    }
 
     private static boolean isRefusal(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {

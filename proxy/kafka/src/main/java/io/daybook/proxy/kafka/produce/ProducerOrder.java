@@ -22,12 +22,11 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Its sequence number repeats or precedes that of the previous batch. Clients start a retry with their oldest
  *       batch.
- *   <li>The connection has no unacknowledged batch before it,  and the batch may be from kafkajs: the request has an old
+ *   <li>The connection has no unacknowledged batch before it, and the batch may be from kafkajs: the request has an old
  *       version, and the batch has the leader epoch 0, where Java clients write -1. kafkajs must be spared a retry, in
  *       which it would assign records without a key to other partitions, and could lose them. If such a client does
  *       have an earlier batch at the previous leader, the partition later refuses that batch as out of order.
  * </ul>
-
  *
  * <p>Thread safety: confined to the connection's thread.
  */
