@@ -77,6 +77,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     private final LatestOffsets latest;
     private final Map<StreamId, Watermark> watched = new ConcurrentHashMap<>();
     private final OwnerCheck owners;
+    private final HistoryPrefetcher history;
     private final ArrayDeque<CompletableFuture<?>> lanes =
             new ArrayDeque<>(Collections.nCopies(LANES, CompletableFuture.completedFuture(true)));
 
@@ -86,6 +87,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
     HighWatermarks(ProxyComponents components, StreamService service, LatestOffsets latest, OwnerCheck owners) {
         this.owners = owners;
+        this.history = new HistoryPrefetcher(components.loop());
         this.components = components;
         this.metadata = components.namespace().cache();
         this.service = service;
@@ -138,6 +140,7 @@ final class HighWatermarks implements MetadataCache.Listener {
         private final Loop loop;
         private final SharedRequest<Long> queries;
         private final SharedRequest<Long> ownerQueries;
+        private final Runnable releaseHistory;
         private final AtomicInteger users = new AtomicInteger();
         private final AtomicLong changes = new AtomicLong();
         private volatile @Nullable Description last;
@@ -147,6 +150,7 @@ final class HighWatermarks implements MetadataCache.Listener {
 
         private Watermark(LogStream stream) {
             this.stream = stream;
+            this.releaseHistory = history.add(stream);
             this.loop = components.loop(stream.id());
             this.queries = new SharedRequest<>(() -> resolve(TRANSITION_CHECKS_MAX), loop);
             this.ownerQueries = new SharedRequest<>(this::confirmOwnerAndResolve, loop);
@@ -299,7 +303,9 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         void release() {
-            watched.computeIfPresent(stream.id(), (id, same) -> users.decrementAndGet() == 0 ? null : same);
+            if (watched.computeIfPresent(stream.id(), (id, same) -> users.decrementAndGet() == 0 ? null : same) == null) {
+                releaseHistory.run();
+            }
         }
     }
 

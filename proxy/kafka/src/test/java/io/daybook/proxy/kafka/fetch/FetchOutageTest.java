@@ -158,6 +158,18 @@ class FetchOutageTest {
         assertThat(producer.fetch(beyondEnd).get(1).errorCode()).isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
     }
 
+    @Test
+    void letsANewConsumerReadTheSegmentsBehindARunningOne() throws IOException {
+        writeDirectly();
+        writeDirectly();
+        producer.produce("idle", 1);
+        // The proxy copies the metadata while this fetch waits.
+        assertThat(consumer.fetch(fetchOf("idle", 3).setMaxWaitMs(3_000))).hasSize(1);
+        relay.dropResponses(true);
+
+        Awaiting.value("the records arrive", () -> offsets(producer.fetch("idle", 0)), List.of(0L, 1L, 2L)::equals);
+    }
+
     /** kafkajs, which sends version 11, discards a response in which any partition has an error. */
     @Test
     void reportsAnUnavailablePartitionToOlderClientsWithoutAnError() throws IOException {
