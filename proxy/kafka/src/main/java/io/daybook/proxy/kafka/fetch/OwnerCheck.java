@@ -40,7 +40,11 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     // The responses of the other proxies before a flush.
     private volatile List<PingResult> flushed = List.of();
     private volatile boolean failing;
-    private boolean pingsFailing;
+    private volatile boolean pingsFailing;
+    // The first responses since the checks began to fail, and whether a proxy has seen a change after them.
+    private List<PingResult> whileFailing = List.of();
+    private volatile boolean othersAdvance;
+    private boolean confirmedWhileDisconnected;
 
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
     OwnerCheck(ProxyComponents components) {
@@ -95,15 +99,37 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
                                 responses -> {
                                     fallback.cancel();
                                     pingsFailing = false;
+                                    noteProgress(responses);
                                     flushIfChanged(responses).onComplete(result::complete, result::completeExceptionally);
                                 },
                                 failure -> LOG.debug("cannot ping all proxies: {}", failure.getMessage()));
             }
             return result.thenApply(confirmed -> {
                 failing = false;
+                whileFailing = List.of();
+                othersAdvance = false;
+                confirmedWhileDisconnected = metadata.areEventsInterrupted();
                 return confirmed;
             });
         });
+    }
+
+    private void noteProgress(List<PingResult> responses) {
+        if (failing && whileFailing.isEmpty()) {
+            // A change after the loss of the connection cannot be from before a shared outage.
+            othersAdvance = confirmedWhileDisconnected;
+            whileFailing = responses;
+        } else if (failing && !responses.equals(whileFailing)) {
+            othersAdvance = true;
+        }
+    }
+
+    /**
+     * Returns whether the other proxies respond, but seem to have lost the metadata store too. If only this one had, they
+     * would see its registration end.
+     */
+    boolean isOutageShared() {
+        return isAlone() ? metadata.areEventsInterrupted() : (failing || metadata.areEventsInterrupted()) && !othersAdvance && !pingsFailing;
     }
 
     private Promise<Boolean> flushIfChanged(List<PingResult> responses) {

@@ -20,8 +20,13 @@ final class UnavailablePartitions {
     // When the responses began to have unavailable partitions without an error.
     private OptionalLong sinceNanos = OptionalLong.empty();
 
-    /** Replaces {@code KAFKA_STORAGE_ERROR} in the results of one fetch, if its version requires that. */
-    void adapt(Collection<PartitionData> results, short version, long nowNanos) {
+    /**
+     * Replaces {@code KAFKA_STORAGE_ERROR} in the results of one fetch, if its version requires that.
+     *
+     * @param sharedOutage whether no other proxy can do better. After an error, kafkajs would rejoin its group, and wait
+     *     for the offsets of all partitions.
+     */
+    void adapt(Collection<PartitionData> results, short version, boolean sharedOutage, long nowNanos) {
         if (version >= STORAGE_ERROR_VERSION_MIN) {
             return;
         }
@@ -29,7 +34,7 @@ final class UnavailablePartitions {
                 .filter(result -> result.errorCode() == Errors.KAFKA_STORAGE_ERROR.code())
                 .toList();
         long since = sinceNanos.orElse(nowNanos);
-        boolean errorDue = nowNanos - since >= ERROR_INTERVAL_NANOS;
+        boolean errorDue = !sharedOutage && nowNanos - since >= ERROR_INTERVAL_NANOS;
         Errors error = errorDue ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.NONE;
         unavailable.forEach(result -> result.setErrorCode(error.code()));
         sinceNanos = errorDue || unavailable.isEmpty() ? OptionalLong.empty() : OptionalLong.of(since);

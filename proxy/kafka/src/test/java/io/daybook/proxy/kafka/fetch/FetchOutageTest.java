@@ -170,6 +170,19 @@ class FetchOutageTest {
         Awaiting.value("the records arrive", () -> offsets(producer.fetch("idle", 0)), List.of(0L, 1L, 2L)::equals);
     }
 
+    @Test
+    void sendsOlderClientsAwayIfOnlyThisProxyHasLostZooKeeper() throws IOException {
+        startPeer(uri);
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
+        relay.dropResponses(true);
+
+        Awaiting.until("the consumer is redirected", () -> {
+            writeDirectly();
+            consumer.send(fetchOf("idle", 0).setMaxWaitMs(500), 11);
+            return consumer.receiveFetch().get(0).errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code();
+        });
+    }
+
     /** kafkajs, which sends version 11, discards a response in which any partition has an error. */
     @Test
     void reportsAnUnavailablePartitionToOlderClientsWithoutAnError() throws IOException {

@@ -9,10 +9,11 @@ import org.junit.jupiter.api.Test;
 
 class UnavailablePartitionsTest {
     private final UnavailablePartitions unavailable = new UnavailablePartitions();
+    private boolean sharedOutage;
 
     private Errors sent(Errors error, int version, int intervals) {
         PartitionData result = new PartitionData().setErrorCode(error.code());
-        unavailable.adapt(List.of(result), (short) version, intervals * UnavailablePartitions.ERROR_INTERVAL_NANOS);
+        unavailable.adapt(List.of(result), (short) version, sharedOutage, intervals * UnavailablePartitions.ERROR_INTERVAL_NANOS);
         return Errors.forCode(result.errorCode());
     }
 
@@ -20,6 +21,13 @@ class UnavailablePartitionsTest {
     void sendsOlderClientsAnOccasionalErrorButNeverTwoInARow() {
         assertThat(sent(Errors.KAFKA_STORAGE_ERROR, 11, 0)).isEqualTo(Errors.NONE);
         assertThat(sent(Errors.KAFKA_STORAGE_ERROR, 11, 1)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+        assertThat(sent(Errors.KAFKA_STORAGE_ERROR, 11, 9)).isEqualTo(Errors.NONE);
+    }
+
+    @Test
+    void sendsNoErrorIfNoOtherProxyCanDoBetter() {
+        sharedOutage = true;
+        assertThat(sent(Errors.KAFKA_STORAGE_ERROR, 11, 0)).isEqualTo(Errors.NONE);
         assertThat(sent(Errors.KAFKA_STORAGE_ERROR, 11, 9)).isEqualTo(Errors.NONE);
     }
 
