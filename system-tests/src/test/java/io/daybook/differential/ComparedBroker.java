@@ -108,9 +108,7 @@ final class ComparedBroker implements AutoCloseable {
     /** Sends a request until its response has no transient error. */
     <T> T call(ApiMessage request, int version, Class<T> responseType) {
         AbstractResponse response = Awaiting.value(
-                "a final response from " + address,
-                () -> callOnce(request, version),
-                attempt -> !needsRetry(attempt));
+                "a final response from " + address, () -> callOnce(request, version), attempt -> !needsRetry(attempt));
         return responseType.cast(response.data());
     }
 

@@ -67,7 +67,8 @@ public final class EdgeCases {
                         .apiKeys()
                         .forEach(api -> seen.put("call " + ApiKeys.forId(api.apiKey()), "offered")));
         pair.read("versions", (broker, seen) -> {
-            for (var api : broker.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class).apiKeys()) {
+            for (var api : broker.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
+                    .apiKeys()) {
                 ApiKeys key = ApiKeys.forId(api.apiKey());
                 if (pair.isOffered(key)) {
                     seen.put("versions of " + key, api.minVersion() + " to " + api.maxVersion());

@@ -27,21 +27,20 @@ public enum ListedDifference {
     LEADING_DOT("cannot start with a dot", refused("leading dot", "INVALID_TOPIC_EXCEPTION")),
     LARGE_RECORD("a record has at most 4 MiB", refused("9 MiB record", "MESSAGE_TOO_LARGE")),
     REPLICAS("[replication factor](#brokers-and-leaders) has no effect", accepted("more replicas than brokers")),
-    CONFIG_RANGES(
-            "have other ranges",
-            accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
+    CONFIG_RANGES("have other ranges", accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
     OLD_CONFIGS(
             "many have no effect",
             "(default|type) of message.(downconversion.enable|format.version|timestamp.difference.max.ms): Kafka absent.*"),
     FUTURE_TIMESTAMP(
-            "future timestamps",
-            accepted("future timestamp") + "|default of message.timestamp.after.max.ms: .*"),
+            "future timestamps", accepted("future timestamp") + "|default of message.timestamp.after.max.ms: .*"),
     LARGE_BATCH("above `max.message.bytes`", accepted("large batch of small records")),
     COMPACTED_TRUNCATION("DeleteRecords on a compacted topic", accepted("truncating a compacted topic")),
     SLOW_READ("can leave a slow partition", ".* records: Kafka enough, Daybook only \\d+ after a slow read"),
     /** {@link FetchSteps} pauses before each fetch, so no observation is exempt. */
     NEWEST_RECORDS("the newest records to a later fetch", ""),
-    SLOW_STORAGE("**Slow storage** causes retriable errors", "retry of (FETCH|LIST_OFFSETS|.* NOT_COORDINATOR).* with slow storage"),
+    SLOW_STORAGE(
+            "**Slow storage** causes retriable errors",
+            "retry of (FETCH|LIST_OFFSETS|.* NOT_COORDINATOR).* with slow storage"),
     UNKNOWN_PRODUCER("A forgotten producer", "retry of an unknown producer after NOT_ENOUGH_REPLICAS.*"),
     /** {@link ProduceSteps} retries only the batches that a stock client would. */
     OLDER_RETRIES("Retries of older or divided batches", ""),
@@ -50,7 +49,9 @@ public enum ListedDifference {
     /** {@link TopicSteps} waits for a size. */
     SIZES("sizes in [log directories](#brokers-and-leaders) can lag", ""),
     DUPLICATE_TIME("a duplicate's append time", ".* duplicate has an append time: Kafka true, Daybook false"),
-    APPEND_TIME("keeps that type and refuses null header values", refused("null header value", "INVALID_RECORD") + "|" + refused("change to CreateTime", "INVALID_CONFIG")),
+    APPEND_TIME(
+            "keeps that type and refuses null header values",
+            refused("null header value", "INVALID_RECORD") + "|" + refused("change to CreateTime", "INVALID_CONFIG")),
     SPELLING("keep their spelling", "spelling: Kafka false, Daybook FALSE"),
     OFFSETS_TOPIC("the topic `__consumer_offsets`", refused("offsets topic", "UNKNOWN_TOPIC_OR_PARTITION")),
     LOG_START("lack the log start offset", ".* log start in Produce: Kafka \\d+, Daybook -1"),

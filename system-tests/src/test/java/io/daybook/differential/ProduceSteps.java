@@ -175,7 +175,8 @@ final class ProduceSteps {
                 TopicPartition id = new TopicPartition(name, result.index());
                 boolean unknown = pending.stream()
                         .anyMatch(batch -> batch.partition().id.equals(id) && batch.continuesUnknownProducer());
-                if (broker.needsRetry(unknown ? "an unknown producer" : "PRODUCE", Errors.forCode(result.errorCode()))) {
+                if (broker.needsRetry(
+                        unknown ? "an unknown producer" : "PRODUCE", Errors.forCode(result.errorCode()))) {
                     again.add(id);
                 } else if (seen.status(id, result.errorCode())) {
                     seen.put(id + " offset", result.baseOffset());

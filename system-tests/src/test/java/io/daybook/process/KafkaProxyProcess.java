@@ -30,8 +30,9 @@ final class KafkaProxyProcess implements AutoCloseable {
         List<String> arguments = new ArrayList<>(List.of("proxy", "start", "--metadata", metadata));
         arguments.addAll(List.of("--port", port(httpAddress), "--set", "proxy.kafka.port=" + port(kafkaAddress)));
         settings.forEach(setting -> arguments.addAll(List.of("--set", setting)));
-        DaybookProcess started =
-                release == null ? DaybookProcess.start(log, arguments) : DaybookProcess.startRelease(release, log, arguments);
+        DaybookProcess started = release == null
+                ? DaybookProcess.start(log, arguments)
+                : DaybookProcess.startRelease(release, log, arguments);
         String ready = started.awaitReady();
         httpAddress = ready.replaceAll(".*http=(\\S+).*", "$1");
         kafkaAddress = ready.replaceAll(".*kafka=(\\S+).*", "$1");

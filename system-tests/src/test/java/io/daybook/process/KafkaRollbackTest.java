@@ -156,7 +156,12 @@ final class KafkaRollbackTest {
         var input = new DataInputStream(socket.getInputStream());
         var response = (ProduceResponse)
                 AbstractResponse.parseResponse(ByteBuffer.wrap(input.readNBytes(input.readInt())), header);
-        return response.data().responses().iterator().next().partitionResponses().get(0);
+        return response.data()
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0);
     }
 
     private void verifyRecords() {

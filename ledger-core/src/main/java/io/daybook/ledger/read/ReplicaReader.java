@@ -486,7 +486,13 @@ final class ReplicaReader {
                 } else if (tail.metadata().fragmentOf(first).equals(fragment)) {
                     fail(notFoundFailure());
                 } else if (inFlight.remove(this)) {
-                    start(new Read(first, stride, Math.min(last, fragmentEnd(first)), bytesMax, result, Scope.REFRESHED_ENSEMBLE));
+                    start(new Read(
+                            first,
+                            stride,
+                            Math.min(last, fragmentEnd(first)),
+                            bytesMax,
+                            result,
+                            Scope.REFRESHED_ENSEMBLE));
                 }
             });
         }

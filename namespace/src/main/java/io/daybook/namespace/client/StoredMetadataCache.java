@@ -202,7 +202,10 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
 
     @Override
     public CompletableFuture<Void> awaitEvents() {
-        return lifecycle.call(() -> components.streams().awaitEvents(Duration.ZERO, components.loop()).thenRun(() -> {}));
+        return lifecycle.call(() -> components
+                .streams()
+                .awaitEvents(Duration.ZERO, components.loop())
+                .thenRun(() -> {}));
     }
 
     @Override

@@ -83,7 +83,9 @@ final class SimCluster {
                 world,
                 clientLoops,
                 keepsStreams,
-                WriterConfig.DEFAULT.withReadGrace(Duration.ofSeconds(10)).withFencedDeleteDelay(Duration.ofSeconds(60)));
+                WriterConfig.DEFAULT
+                        .withReadGrace(Duration.ofSeconds(10))
+                        .withFencedDeleteDelay(Duration.ofSeconds(60)));
     }
 
     SimCluster(SimWorld world, int clientLoops, boolean keepsStreams, WriterConfig writers) {

@@ -203,7 +203,8 @@ class CutOffProxyTest {
         releaseWithoutRecovery();
         StreamId stream = world.await(client.open("s")).id();
         cluster.bookies()
-                .forEach(bookie -> world.network().cutBoth("application", bookie.node().name()));
+                .forEach(bookie ->
+                        world.network().cutBoth("application", bookie.node().name()));
         Throwable first = catchThrowable(() -> world.await(client.cache().recoverIfOwnerless(stream)));
         world.network().healAll();
 

@@ -1,10 +1,10 @@
 package io.daybook.sim.cluster;
 
-import io.daybook.ledger.DigestType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.daybook.ledger.DigestType;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.service.Appended;
@@ -74,14 +74,15 @@ class WriterOutageTest {
         assertThat(within(RECONNECT, append).firstOffset()).isOne();
     }
 
-        @Test
+    @Test
     void continuesIfTheOutageBeginsAtAnyStepOfARoll() {
         cluster.proxies().forEach(each -> each.node().kill());
         StreamWriter writer = open(WriterOptions.DEFAULT);
         for (int step = 0; step < 40; step++) {
             // Another digest requires a roll for which no segment is prepared.
             DigestType digest = step % 2 == 0 ? DigestType.CRC32 : DigestType.CRC32C;
-            world.await(client.configure("s", config -> config.toBuilder().digestType(digest).build()));
+            world.await(client.configure(
+                    "s", config -> config.toBuilder().digestType(digest).build()));
             world.runFor(Duration.ofMillis(step));
             world.metadata().outage(true);
             world.runFor(Duration.ofMillis(200));
@@ -95,7 +96,7 @@ class WriterOutageTest {
         assertThat(world.await(client.describe("s")).segments()).hasSize(41);
     }
 
-@Test
+    @Test
     void timesAppendsOutAndContinuesAfterThem() {
         StreamWriter writer = open(WriterOptions.DEFAULT);
         isolate("client");
@@ -265,7 +266,9 @@ class WriterOutageTest {
     }
 
     private <T> T within(Duration limit, CompletableFuture<T> result) {
-        assertThat(world.runUntil(result::isDone, limit)).as("completes in time").isTrue();
+        assertThat(world.runUntil(result::isDone, limit))
+                .as("completes in time")
+                .isTrue();
         return world.await(result);
     }
 }

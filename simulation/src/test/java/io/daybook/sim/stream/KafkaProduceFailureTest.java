@@ -58,8 +58,8 @@ final class KafkaProduceFailureTest {
         ProduceApis.register(apis, service, metadata.catalog(), components.loop());
 
         var response = Objects.requireNonNull(apis.all().get(ApiKeys.PRODUCE))
-                        .handler()
-                        .handle(failingRequest());
+                .handler()
+                .handle(failingRequest());
         assertThat(response).isNotDone();
         world.sim.runFor(Duration.ofSeconds(5));
 

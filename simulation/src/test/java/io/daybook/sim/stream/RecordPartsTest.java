@@ -96,7 +96,9 @@ class RecordPartsTest {
 
     private static CompletableFuture<AppendResult> appendWhole(StreamWriter writer, int first, int count) {
         return writer.append(
-                new RecordParts(List.of(EncodedRecords.encode(RECORDS.subList(first, first + count), Codec.NONE)), Standing.NONE),
+                new RecordParts(
+                        List.of(EncodedRecords.encode(RECORDS.subList(first, first + count), Codec.NONE)),
+                        Standing.NONE),
                 AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, first)));
     }
 
@@ -120,14 +122,15 @@ class RecordPartsTest {
 
         assertOutOfOrder(appendWhole(next, 0, 1));
         assertThat(world.await(append(next, 0, COUNT, false)).firstOffset()).isZero();
-        assertThat(world.await(append(takeOver(), 0, COUNT, false)).firstOffset()).isZero();
+        assertThat(world.await(append(takeOver(), 0, COUNT, false)).firstOffset())
+                .isZero();
         assertThat(world.readAll(namespace, "s"))
                 .extracting(record -> LogRecord.of(record.text()))
                 .filteredOn(record -> !record.equals(OTHER))
                 .isEqualTo(RECORDS);
     }
 
-        @Test
+    @Test
     void storesOnlyTheRestOfAppendThatProducerDivides() {
         StreamWriter first = world.await(world.process("b").openWriter("s"));
         append(first, 0, 2, false);
@@ -144,7 +147,9 @@ class RecordPartsTest {
                     AppendOptions.DEFAULT.withProducer(ProducerSequence.ofRecords(7, 0, from))));
         }
 
-        assertThat(world.readAll(namespace, "s")).extracting(record -> LogRecord.of(record.text())).isEqualTo(RECORDS);
+        assertThat(world.readAll(namespace, "s"))
+                .extracting(record -> LogRecord.of(record.text()))
+                .isEqualTo(RECORDS);
     }
 
     @Test
@@ -155,7 +160,7 @@ class RecordPartsTest {
         assertOutOfOrder(append(writer, 0, 2, false));
     }
 
-@Test
+    @Test
     void keepsBoundariesOfMergedAppendsAcrossTakeovers() {
         StreamWriter first = takeOver();
         for (int i = 0; i < 7; i++) {

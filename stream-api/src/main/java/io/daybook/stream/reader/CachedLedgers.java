@@ -78,8 +78,7 @@ final class CachedLedgers implements LedgerOpener {
         Promise<LedgerReader> reader = readers.get(ledger);
         if (reader == null || reader.isCompletedExceptionally()) {
             LedgerMetadata known = writersMetadata(ledger);
-            reader = loop.adopt(
-                    known == null ? backlog.open(ledger) : ledgers.openKnown(ledger, known, options));
+            reader = loop.adopt(known == null ? backlog.open(ledger) : ledgers.openKnown(ledger, known, options));
             readers.put(ledger, reader);
             if (readers.size() > ENDED_MAX + unended.size()) {
                 readers.keySet().stream()

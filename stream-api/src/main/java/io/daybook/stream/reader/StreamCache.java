@@ -114,7 +114,9 @@ public final class StreamCache implements AutoCloseable {
     /** Opens a reader from a new snapshot, or during an outage from the last known metadata of a followed backlog. */
     public Promise<StreamReader> openReader(StreamId id, StartPosition start, ReaderOptions options) {
         Promise<Snapshot> state = start.kind() == StartPosition.Kind.OFFSET
-                ? Async.on(loops.of(id.value()), () -> shard(id).get(id).tailForReaderAt(start.value(), readers.seenTail(id)))
+                ? Async.on(
+                                loops.of(id.value()),
+                                () -> shard(id).get(id).tailForReaderAt(start.value(), readers.seenTail(id)))
                         .thenApply(tail -> new Snapshot(readers.withOwnAppends(tail)))
                 : snapshot(id);
         return state.thenCompose(snapshot -> snapshot.openReader(start, options));

@@ -152,8 +152,7 @@ public final class RecordEncoder {
     }
 
     /** Returns the size of a record without its length field and its headers. */
-    private static long recordSize(
-            int attrs, long txidDelta, long eventTime, int keyLength, int valueLength) {
+    private static long recordSize(int attrs, long txidDelta, long eventTime, int keyLength, int valueLength) {
         long size = 1L + keyLength + valueLength;
         if (txidDelta != NO_TXID_DELTA) {
             size += Uvarint.size(txidDelta);

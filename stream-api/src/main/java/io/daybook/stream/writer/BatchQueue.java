@@ -115,8 +115,8 @@ final class BatchQueue {
         closeOpenBatch();
         ProducerSequence producer = request.options.producer();
         List<Integer> appendSizes = request.appendSizes();
-        PendingBatch preencoded =
-                new PendingBatch(stamp -> encoded.batch(offset, producer, appendSizes, request.frameEnd, stamp, env.allocator()), fence);
+        PendingBatch preencoded = new PendingBatch(
+                stamp -> encoded.batch(offset, producer, appendSizes, request.frameEnd, stamp, env.allocator()), fence);
         preencoded.addEncodedRequest(request, offset);
         closedBatches().add(preencoded);
         newest = preencoded;

@@ -117,7 +117,8 @@ final class BatchingWriter implements StreamWriter {
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
-        this.chain = new SegmentChain(env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onOutage, this::onEnd);
+        this.chain = new SegmentChain(
+                env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onOutage, this::onEnd);
         this.limits = new RecordLimits(env);
         this.leaders = new LeaderGuard(metadata);
         this.truncations = new OwnerTruncations(env, truncation);

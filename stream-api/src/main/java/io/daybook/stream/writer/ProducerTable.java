@@ -255,7 +255,7 @@ final class ProducerTable {
                             .formatted(stream, number.sequence(), number.producer()));
         }
         long next = state.assigned + 1;
-        boolean retry =  state.recentAppends.isRetry(number.sequence(), records, next);
+        boolean retry = state.recentAppends.isRetry(number.sequence(), records, next);
         return retry && number.sequence() >= state.start
                 ? null
                 : new StreamException.SequenceGap(

@@ -2,8 +2,8 @@ package io.daybook.stream.writer;
 
 import io.daybook.stream.record.FrameEnd;
 import io.daybook.stream.record.RecordParts;
-import io.daybook.stream.record.proto.ProducerEntry;
 import io.daybook.stream.record.proto.AppendBoundary;
+import io.daybook.stream.record.proto.ProducerEntry;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -54,10 +54,11 @@ final class RecentAppends {
     /** Returns whether an append that begins before the producer's next number is a retry. */
     boolean isRetry(long first, RecordParts records, long next) {
         long end = first + records.size();
-                if (records.standing().keepsNumbers() && (end <= next || unfinished || records.parts().size() > 1)) {
+        if (records.standing().keepsNumbers()
+                && (end <= next || unfinished || records.parts().size() > 1)) {
             return true;
         }
-long knownFrom = next;
+        long knownFrom = next;
         for (int i = appends.size() - 1; i >= Math.max(0, appends.size() - RETRIABLE_MAX); i--) {
             Append append = appends.get(i);
             if (append.first() == first) {
@@ -81,7 +82,8 @@ long knownFrom = next;
      * @param all false to add only an unfinished append, which saves space
      */
     void addTo(ProducerEntry.Builder entry, long last, long next, boolean all) {
-        int begun = (int) appends.stream().filter(append -> append.first() <= last).count();
+        int begun =
+                (int) appends.stream().filter(append -> append.first() <= last).count();
         boolean cut = begun < appends.size() ? appends.get(begun).first() > last + 1 : unfinished || next > last + 1;
         int kept = all ? RETRIABLE_MAX : cut ? 1 : 0;
         for (int i = Math.max(0, begun - kept); i < begun; i++) {

@@ -491,7 +491,7 @@ final class SegmentChain implements OwnerLease.Listener {
         boolean paused = now - rollPausedUntil < 0;
         Successor ready = successor;
         boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
-                if (forced || segment.isFull(now)) {
+        if (forced || segment.isFull(now)) {
             if (!paused && ready == null && rolls.isEmpty()) {
                 awaitSuccessor(ledgers.prepare());
             } else if (!paused && (forced || env.rollBudget().tryAcquire())) {

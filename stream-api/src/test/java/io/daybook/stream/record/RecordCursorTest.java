@@ -113,8 +113,10 @@ class RecordCursorTest {
         RecordEncoder encoder = new RecordEncoder(0);
         ByteBuffer large = ByteBuffer.allocate(RecordFormat.BODY_BYTES_MAX);
 
-        assertThatThrownBy(() -> encoder.add(-2, null, visitor -> {}, null)).isInstanceOf(StreamException.Invalid.class);
-        assertThatThrownBy(() -> encoder.add(0, null, visitor -> {}, large)).isInstanceOf(StreamException.TooLarge.class);
+        assertThatThrownBy(() -> encoder.add(-2, null, visitor -> {}, null))
+                .isInstanceOf(StreamException.Invalid.class);
+        assertThatThrownBy(() -> encoder.add(0, null, visitor -> {}, large))
+                .isInstanceOf(StreamException.TooLarge.class);
         assertThatThrownBy(() -> encoder.finish(Codec.NONE)).isInstanceOf(StreamException.Invalid.class);
     }
 

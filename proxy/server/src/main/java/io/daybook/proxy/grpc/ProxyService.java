@@ -1,8 +1,6 @@
 package io.daybook.proxy.grpc;
 
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnknownFieldSet;
-import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.proto.DrainRequest;
 import io.daybook.proxy.proto.GiveRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
@@ -51,7 +49,6 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
                                         .setCanStore(canStore)),
                 PingResponse.Builder::build);
     }
-
 
     @Override
     public void owned(OwnedRequest request, StreamObserver<OwnedList> client) {

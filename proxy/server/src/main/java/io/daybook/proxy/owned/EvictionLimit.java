@@ -43,11 +43,9 @@ final class EvictionLimit {
         registered = current;
         ended.stream()
                 .filter(Registration::silent)
-                .forEach(each ->
-                        byAddress.put(each.address(), new Eviction(each, Deadline.after(clock, WINDOW))));
+                .forEach(each -> byAddress.put(each.address(), new Eviction(each, Deadline.after(clock, WINDOW))));
         current.forEach(each -> byAddress.computeIfPresent(
-                each.address(),
-                (address, eviction) -> eviction.stillCounts(each) ? eviction : null));
+                each.address(), (address, eviction) -> eviction.stillCounts(each) ? eviction : null));
         forgetExpired();
     }
 

@@ -291,7 +291,8 @@ final class OrderedAppends implements Appends {
                         || firstFailure instanceof StreamException.Closed)
                 || !inFlight.stream().allMatch(Request::isCertainlyNotStored)
                 || (owner == null
-                        && inFlight.stream().noneMatch(request -> request.failure instanceof StreamException.Throttled))) {
+                        && inFlight.stream()
+                                .noneMatch(request -> request.failure instanceof StreamException.Throttled))) {
             return false;
         }
         if (spaceDeadline == null) {

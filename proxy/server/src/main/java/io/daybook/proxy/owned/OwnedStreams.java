@@ -159,8 +159,10 @@ public final class OwnedStreams implements AutoCloseable {
                 notifications.incrementAndGet();
             }
         };
-        this.subscriptions =
-                List.of(cache.subscribe(waits), cache.subscribe(counter), namespace.registry().subscribe(Redirects::isProxy, registered::update));
+        this.subscriptions = List.of(
+                cache.subscribe(waits),
+                cache.subscribe(counter),
+                namespace.registry().subscribe(Redirects::isProxy, registered::update));
         readerRecovery.start();
         balancer.start();
         countBalancer.start();
@@ -305,7 +307,10 @@ public final class OwnedStreams implements AutoCloseable {
     /** Returns the response to a ping, without waiting for any loop. */
     public PingResult ping() {
         FailureDetector running = detector;
-        return new PingResult(namespace.registry().instanceId(), running != null && running.isStalled(), notifications.get() + tables.acquisitions());
+        return new PingResult(
+                namespace.registry().instanceId(),
+                running != null && running.isStalled(),
+                notifications.get() + tables.acquisitions());
     }
 
     /** Returns whether a proxy is registered at another address. */
@@ -316,7 +321,9 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Pings the other registered proxies. Completes on the main loop, with the results in the order of their addresses. */
     public Promise<List<PingResult>> pingOthers() {
-        List<String> others = registered.addresses().stream().filter(address -> !address.equals(self)).toList();
+        List<String> others = registered.addresses().stream()
+                .filter(address -> !address.equals(self))
+                .toList();
         return Async.map(loops.of(0), others, Integer.MAX_VALUE, proxies::ping);
     }
 
@@ -413,7 +420,8 @@ public final class OwnedStreams implements AutoCloseable {
      * @param pause receives, during each call of {@link Appends#append}, how long the client must pause, or zero
      * @param exempt says during each such call whether the append does not count towards the rate limits
      */
-    public Appends openPacedSession(Target stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
+    public Appends openPacedSession(
+            Target stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
         Appends ordered = newSession(stream, 0, true, followsOwner);
         return new Appends() {
             @Override
@@ -432,8 +440,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     private Appends newSession(Target stream, int hops, boolean paced, boolean followsOwner) {
-        Function<Target, Appends> open =
-                target -> new OrderedAppends(this, proxies, self, target, hops, paced, followsOwner, loops.of(target.id()));
+        Function<Target, Appends> open = target ->
+                new OrderedAppends(this, proxies, self, target, hops, paced, followsOwner, loops.of(target.id()));
         return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identifyForSession(stream), loops, open);
     }
 

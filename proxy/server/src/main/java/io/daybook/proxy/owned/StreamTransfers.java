@@ -155,12 +155,15 @@ public final class StreamTransfers {
                         throw notOwned(name);
                     }
                     Entry entry = found.get(0);
-                    return placement.move(name, loop, () -> Async.on(entry.table().loop(), () -> {
-                        if (entry.stream().state != State.OWNED) {
-                            throw notOwned(name);
-                        }
-                        return entry.table().handOver(entry.stream(), List.of(to));
-                    }));
+                    return placement.move(
+                            name,
+                            loop,
+                            () -> Async.on(entry.table().loop(), () -> {
+                                if (entry.stream().state != State.OWNED) {
+                                    throw notOwned(name);
+                                }
+                                return entry.table().handOver(entry.stream(), List.of(to));
+                            }));
                 })
                 .thenAccept(acceptor -> {
                     if (acceptor.isEmpty()) {

@@ -160,7 +160,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                                 address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response)),
                         executor)
                 .whenComplete((response, failure) -> pinged = true)
-                .thenApply(response -> new PingResult(response.getInstanceId(), response.getStalled(), response.getChanges()))
+                .thenApply(response ->
+                        new PingResult(response.getInstanceId(), response.getStalled(), response.getChanges()))
                 .exceptionallyCompose(failure -> isRefusal(failure)
                         ? CompletableFuture.completedFuture(PingResult.REFUSED)
                         : CompletableFuture.failedFuture(failure));
@@ -173,7 +174,6 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                         address, STATE_TIMEOUT, (proxy, response) -> proxy.ping(request, response))
                 .thenApply(PingResponse::getCanStore);
     }
-
 
     private static boolean isRefusal(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {

@@ -80,8 +80,12 @@ public final class WriteOperations {
      *
      * @throws StreamException.Denied if the caller may not append to the stream
      */
-    public Appends openPacedSession(Caller caller, StreamRef stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
-        return checked(stream, owned.openPacedSession(authorizeSession(caller, stream, Optional.empty()), followsOwner, pause, exempt));
+    public Appends openPacedSession(
+            Caller caller, StreamRef stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
+        return checked(
+                stream,
+                owned.openPacedSession(
+                        authorizeSession(caller, stream, Optional.empty()), followsOwner, pause, exempt));
     }
 
     private static Target authorizeSession(Caller caller, StreamRef stream, Optional<String> unreachable) {

@@ -39,7 +39,8 @@ final class CreateTopicsHandler implements ApiHandler {
     private final ReplicaAssignments assignments;
     private final int defaultPartitions;
 
-    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog, ReplicaAssignments assignments, int defaultPartitions) {
+    CreateTopicsHandler(
+            TopicOperations topics, TopicCatalog catalog, ReplicaAssignments assignments, int defaultPartitions) {
         this.defaultPartitions = defaultPartitions;
         this.topics = topics;
         this.catalog = catalog;

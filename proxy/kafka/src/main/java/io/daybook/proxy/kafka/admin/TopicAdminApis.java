@@ -53,7 +53,11 @@ public final class TopicAdminApis {
         settings.put("log.cleaner.enable", false);
         settings.put("delete.topic.enable", true);
         ReplicaAssignments assignments = new ReplicaAssignments(brokers);
-        apis.add(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopicsHandler(topics, catalog, assignments, port.defaultPartitions()));
+        apis.add(
+                ApiKeys.CREATE_TOPICS,
+                2,
+                7,
+                new CreateTopicsHandler(topics, catalog, assignments, port.defaultPartitions()));
         apis.add(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopicsHandler(topics, catalog));
         apis.add(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitionsHandler(topics, catalog, assignments));
         apis.add(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigsHandler(topics, new BrokerConfigs(self, settings)));

@@ -77,7 +77,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         current = fetch;
         fetch.start();
         return fetch.results().thenApply(results -> {
-            unavailable.adapt(results.values(), request.version(), components.owners().isOutageShared(), clock.nanos());
+            unavailable.adapt(
+                    results.values(), request.version(), components.owners().isOutageShared(), clock.nanos());
             return FetchResponse.of(session.respond(message, results));
         });
     }

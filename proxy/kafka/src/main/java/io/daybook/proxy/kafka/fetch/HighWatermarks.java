@@ -115,17 +115,20 @@ final class HighWatermarks implements MetadataCache.Listener {
      * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives the
      * result from its last description. Only the metadata store can describe a stream without an open segment.
      */
-    <T> CompletableFuture<T> orLastKnown(LogStream stream, CompletableFuture<T> lookup, Function<StreamInfo, T> derive) {
+    <T> CompletableFuture<T> orLastKnown(
+            LogStream stream, CompletableFuture<T> lookup, Function<StreamInfo, T> derive) {
         Watermark watermark = watched.get(stream.id());
         Description known = watermark == null ? null : watermark.last;
         if (watermark == null || known == null || !LatestOffsets.hasEnded(known.info())) {
             return lookup;
         }
         return Async.withTimeout(watermark.loop, IDLE_LOOKUP_TIMEOUT, "describing a stream", lookup)
-                .recoverWith(TimeoutException.class, slow -> owners.check()
-                        .thenCompose(confirmed -> confirmed && watermark.isSettled(known)
-                                ? CompletableFuture.completedFuture(derive.apply(known.info()))
-                                : lookup));
+                .recoverWith(
+                        TimeoutException.class,
+                        slow -> owners.check()
+                                .thenCompose(confirmed -> confirmed && watermark.isSettled(known)
+                                        ? CompletableFuture.completedFuture(derive.apply(known.info()))
+                                        : lookup));
     }
 
     /** Returns the start of a turn in the next lane. The turn lasts until {@code end} completes. */
@@ -252,7 +255,10 @@ final class HighWatermarks implements MetadataCache.Listener {
                         recheckOverdue = true;
                         fresh.onComplete(info -> recheckOverdue = false, failure -> {
                             recheckOverdue = false;
-                            LOG.debug("cannot check stream {} for missed changes: {}", stream.name(), failure.getMessage());
+                            LOG.debug(
+                                    "cannot check stream {} for missed changes: {}",
+                                    stream.name(),
+                                    failure.getMessage());
                         });
                         return known.info();
                     });
@@ -303,7 +309,8 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         void release() {
-            if (watched.computeIfPresent(stream.id(), (id, same) -> users.decrementAndGet() == 0 ? null : same) == null) {
+            if (watched.computeIfPresent(stream.id(), (id, same) -> users.decrementAndGet() == 0 ? null : same)
+                    == null) {
                 releaseHistory.run();
             }
         }
@@ -316,10 +323,12 @@ final class HighWatermarks implements MetadataCache.Listener {
             return true;
         }
         // An owner without a segment can start one at any time.
-        return LatestOffsets.hasEnded(info) && (owner == null || isSelf(owner) || !components.owned().isRunning(owner));
+        return LatestOffsets.hasEnded(info)
+                && (owner == null || isSelf(owner) || !components.owned().isRunning(owner));
     }
 
     private boolean isSelf(@Nullable StreamOwner owner) {
-        return owner != null && owner.instanceId().equals(components.namespace().registry().instanceId());
+        return owner != null
+                && owner.instanceId().equals(components.namespace().registry().instanceId());
     }
 }

@@ -47,7 +47,8 @@ final class ListOffsetsHandler implements ApiHandler {
     private final HighWatermarks watermarks;
     private final ProxyComponents components;
 
-    ListOffsetsHandler(PartitionStreams streams, LatestOffsets latest, HighWatermarks watermarks, ProxyComponents components) {
+    ListOffsetsHandler(
+            PartitionStreams streams, LatestOffsets latest, HighWatermarks watermarks, ProxyComponents components) {
         this.watermarks = watermarks;
         this.streams = streams;
         this.latest = latest;
@@ -97,10 +98,14 @@ final class ListOffsetsHandler implements ApiHandler {
         }
         if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
-            return watermarks.orLastKnown(stream, streams.describe(stream), info -> info).thenApply(info -> Found.withoutTime(info.head()));
+            return watermarks
+                    .orLastKnown(stream, streams.describe(stream), info -> info)
+                    .thenApply(info -> Found.withoutTime(info.head()));
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return watermarks.orLastKnown(stream, latest.find(stream).thenApply(LatestOffsets.Latest::offset), StreamInfo::tail).thenApply(Found::withoutTime);
+            return watermarks
+                    .orLastKnown(stream, latest.find(stream).thenApply(LatestOffsets.Latest::offset), StreamInfo::tail)
+                    .thenApply(Found::withoutTime);
         }
         if (timestamp < 0 && timestamp != ListOffsetsRequest.MAX_TIMESTAMP) {
             // The remaining special timestamps concern tiered storage.

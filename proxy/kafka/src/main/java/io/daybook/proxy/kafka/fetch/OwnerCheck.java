@@ -100,7 +100,8 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
                                     fallback.cancel();
                                     pingsFailing = false;
                                     noteProgress(responses);
-                                    flushIfChanged(responses).onComplete(result::complete, result::completeExceptionally);
+                                    flushIfChanged(responses)
+                                            .onComplete(result::complete, result::completeExceptionally);
                                 },
                                 failure -> LOG.debug("cannot ping all proxies: {}", failure.getMessage()));
             }
@@ -129,7 +130,9 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
      * would see its registration end.
      */
     boolean isOutageShared() {
-        return isAlone() ? metadata.areEventsInterrupted() : (failing || metadata.areEventsInterrupted()) && !othersAdvance && !pingsFailing;
+        return isAlone()
+                ? metadata.areEventsInterrupted()
+                : (failing || metadata.areEventsInterrupted()) && !othersAdvance && !pingsFailing;
     }
 
     private Promise<Boolean> flushIfChanged(List<PingResult> responses) {

@@ -471,7 +471,8 @@ final class PartitionReader implements CatchUpTurns.Holder {
         try {
             MemoryRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
             if (createTimeOnly) {
-                records.batches().forEach(batch -> batch.setMaxTimestamp(TimestampType.CREATE_TIME, batch.maxTimestamp()));
+                records.batches()
+                        .forEach(batch -> batch.setMaxTimestamp(TimestampType.CREATE_TIME, batch.maxTimestamp()));
             }
             servedInTurn |= records.sizeInBytes() > 0;
             readAhead();

@@ -226,7 +226,8 @@ final class PendingFetch {
                 use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
             Objects.requireNonNull(slot.reader)
-                    .setCreateTimeOnly(topic.config().eventTimes() && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
+                    .setCreateTimeOnly(topic.config().eventTimes()
+                            && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
             redirectIfMoved(slot, topic.partitions().get(partition.partition()));
         } catch (UnknownTopicOrPartitionException noSuchPartition) {
             refuse(slot, Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -332,9 +333,8 @@ final class PendingFetch {
     private long waitForExisting(long now, boolean empty, boolean hasSpace) {
         // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's
         // records.
-        long holdNanos = pauseNanos > WatermarkCheck.TIMEOUT_NANOS
-                ? WatermarkCheck.TIMEOUT_NANOS
-                : WatermarkCheck.HOLD_NANOS;
+        long holdNanos =
+                pauseNanos > WatermarkCheck.TIMEOUT_NANOS ? WatermarkCheck.TIMEOUT_NANOS : WatermarkCheck.HOLD_NANOS;
         long bytesBefore = 0;
         for (Slot slot : ranked) {
             PartitionReader reader = slot.reader;
@@ -452,11 +452,16 @@ final class PendingFetch {
         }
         if (error == Errors.NONE
                 && slot.records.sizeInBytes() == 0
-                && (reader == null || reader.isLocating() || !reader.isConfirmed() || (emptyResponse && slot.hasUnread()))) {
+                && (reader == null
+                        || reader.isLocating()
+                        || !reader.isConfirmed()
+                        || (emptyResponse && slot.hasUnread()))) {
             error = Errors.KAFKA_STORAGE_ERROR;
         }
         // An unconfirmed high watermark must not tell the consumer that it has reached the end.
-        if (error == Errors.NONE && reader != null && (reader.isConfirmed() || reader.buffer().position() < reader.tail())) {
+        if (error == Errors.NONE
+                && reader != null
+                && (reader.isConfirmed() || reader.buffer().position() < reader.tail())) {
             return result.setHighWatermark(reader.tail())
                     .setLastStableOffset(reader.tail())
                     .setLogStartOffset(reader.head());

@@ -20,7 +20,11 @@ public final class ReadApis {
 
     /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}, and returns the action that stops their background work. */
     public static Runnable register(
-            ApiRegistry apis, TopicCatalog catalog, Brokers brokers, StreamService service, ProxyComponents components) {
+            ApiRegistry apis,
+            TopicCatalog catalog,
+            Brokers brokers,
+            StreamService service,
+            ProxyComponents components) {
         PartitionStreams streams = new PartitionStreams(catalog, brokers, service.reads());
         LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
         ConvertedBatches converted =

@@ -179,7 +179,9 @@ final class BatchConversion {
         if (!keyless.isEmpty()) {
             throw new MissingKeysException(keyless);
         }
-        return freeBytes < 0 ? new Measured(plainBytes) : new Converted(new RecordParts(parts, standing), options(batch));
+        return freeBytes < 0
+                ? new Measured(plainBytes)
+                : new Converted(new RecordParts(parts, standing), options(batch));
     }
 
     private void addPart(EncodedRecords part) {

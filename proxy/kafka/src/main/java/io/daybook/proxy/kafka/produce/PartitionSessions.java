@@ -37,7 +37,12 @@ final class PartitionSessions {
      */
     Session join(Caller caller, StreamRef stream, boolean withoutAcks) {
         Session session = sessions.computeIfAbsent(
-                stream, absent -> new Session(stream, withoutAcks, writes.openPacedSession(caller, stream, withoutAcks, connection::throttle, connection::isExempt)));
+                stream,
+                absent -> new Session(
+                        stream,
+                        withoutAcks,
+                        writes.openPacedSession(
+                                caller, stream, withoutAcks, connection::throttle, connection::isExempt)));
         if (session.stopped) {
             throw new StreamException.Throttled(
                     "an earlier batch for stream %s has failed or is overdue; retry".formatted(stream.name()));
@@ -63,7 +68,8 @@ final class PartitionSessions {
         CompletableFuture<AppendResult> append(BatchConversion.Converted batch) {
             if (forwards && batch.options().producer() != null) {
                 throw new StreamException.Throttled(
-                        "an idempotent batch for stream %s follows a batch with acks=0; retry".formatted(stream.name()));
+                        "an idempotent batch for stream %s follows a batch with acks=0; retry"
+                                .formatted(stream.name()));
             }
             return appends.append(batch.records(), batch.options());
         }

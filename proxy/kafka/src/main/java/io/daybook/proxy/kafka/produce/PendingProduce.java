@@ -231,7 +231,8 @@ final class PendingProduce {
         if (partition == null) {
             throw new StreamException.NotFound("topic %s has no partition %d".formatted(topic.name(), data.index()));
         }
-        Session session = sessions.join(request.caller(), partition.stream(), produce.acks() == 0 && !hasProducer(data));
+        Session session =
+                sessions.join(request.caller(), partition.stream(), produce.acks() == 0 && !hasProducer(data));
         joined.add(session);
         ConversionMemory.Charge charge = sent.charge();
         int sentBytes = data.records() == null ? 0 : data.records().sizeInBytes();

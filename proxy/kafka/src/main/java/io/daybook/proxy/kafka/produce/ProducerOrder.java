@@ -1,8 +1,8 @@
 package io.daybook.proxy.kafka.produce;
 
-import io.daybook.stream.record.RecordParts.Standing;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.daybook.stream.record.RecordParts.Standing;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -34,8 +34,8 @@ final class ProducerOrder {
     private static final short OLD_VERSION_MAX = 7;
     private static final int TRACKED_MAX = 10_000;
     // The positions of fields in a batch header.
-        private static final int LEADER_EPOCH_INDEX = 12;
-private static final int PRODUCER_ID_INDEX = 43;
+    private static final int LEADER_EPOCH_INDEX = 12;
+    private static final int PRODUCER_ID_INDEX = 43;
     private static final int EPOCH_INDEX = 51;
     private static final int SEQUENCE_INDEX = 53;
 
@@ -89,7 +89,7 @@ private static final int PRODUCER_ID_INDEX = 43;
             this.standing = standing;
         }
 
-                Standing standing() {
+        Standing standing() {
             return standing;
         }
 

@@ -24,7 +24,13 @@ final class KafkaApis implements AutoCloseable {
                 apis, address, config.kafka().autoCreate(), config.kafka().defaultPartitions(), service, components);
         closers.push(metadata::close);
         TopicAdminApis.register(
-                apis, service.topics(), metadata.catalog(), metadata.brokers().self(), metadata.brokers()::all, config.kafka(), brokerConfigs());
+                apis,
+                service.topics(),
+                metadata.catalog(),
+                metadata.brokers().self(),
+                metadata.brokers()::all,
+                config.kafka(),
+                brokerConfigs());
         ProduceApis.register(apis, service, metadata.catalog(), components.loop());
         closers.push(ReadApis.register(apis, metadata.catalog(), metadata.brokers(), service, components));
         closers.push(new GroupApis(apis, metadata.catalog(), metadata.brokers(), service, components)::close);

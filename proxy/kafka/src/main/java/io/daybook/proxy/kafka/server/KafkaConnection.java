@@ -299,7 +299,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** Starts the next request, and returns whether there was one that could start. */
     private boolean startNext() {
-        if (endOutputIfDismissed() || isPipelineFull() || !(outputEnded || channel.isWritable()) || pauseIfThrottled()) {
+        if (endOutputIfDismissed()
+                || isPipelineFull()
+                || !(outputEnded || channel.isWritable())
+                || pauseIfThrottled()) {
             return false;
         }
         boolean bareToken = access.awaitsBareToken();
@@ -489,7 +492,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 channel.close();
             }
         } else if (dismissed) {
-            boolean quiet = isIdle() && next == null && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
+            boolean quiet =
+                    isIdle() && next == null && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
             if (quiet || now - phaseStartNanos >= UnacknowledgedProducers.TIMEOUT.toNanos()) {
                 finish(null);
             }

@@ -78,7 +78,9 @@ class FetchOutageTest {
     @Test
     void waitsForASlowFirstRead() throws IOException {
         writeDirectly();
-        assertThat(consumer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP).offset()).isOne();
+        assertThat(consumer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .offset())
+                .isOne();
         relay.dropResponses(true);
         consumer.send(fetchOf("idle", 0), 12);
         assertThat(producer.fetch(fetchOf("busy", 1).setMaxWaitMs(5_200))).hasSize(1);
@@ -148,8 +150,12 @@ class FetchOutageTest {
         relay.dropResponses(true);
 
         for (String topic : List.of("busy", "idle")) {
-            assertThat(producer.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP).offset()).isZero();
-            assertThat(producer.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP).offset()).isOne();
+            assertThat(producer.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP)
+                            .offset())
+                    .isZero();
+            assertThat(producer.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP)
+                            .offset())
+                    .isOne();
             assertThat(offsets(producer.fetch(topic, 0))).containsExactly(0L);
             assertThat(producer.fetch(topic, 1).highWatermark()).isOne();
         }

@@ -13,7 +13,8 @@ class UnavailablePartitionsTest {
 
     private Errors sent(Errors error, int version, int intervals) {
         PartitionData result = new PartitionData().setErrorCode(error.code());
-        unavailable.adapt(List.of(result), (short) version, sharedOutage, intervals * UnavailablePartitions.ERROR_INTERVAL_NANOS);
+        unavailable.adapt(
+                List.of(result), (short) version, sharedOutage, intervals * UnavailablePartitions.ERROR_INTERVAL_NANOS);
         return Errors.forCode(result.errorCode());
     }
 

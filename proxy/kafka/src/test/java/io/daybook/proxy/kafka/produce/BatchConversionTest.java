@@ -170,7 +170,8 @@ class BatchConversionTest {
         MemoryRecords sent = batch(CompressionType.NONE, new SimpleRecord(0, bytes("k"), bytes("v"), headers));
         BatchRules rules = new BatchRules(StreamConfig.DEFAULT, 1 << 20, false, false);
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        assertThat(convert(batch(CompressionType.NONE, RECORDS)).records().get(0)).isNotNull();
+        assertThat(convert(batch(CompressionType.NONE, RECORDS)).records().get(0))
+                .isNotNull();
 
         long before = threads.getCurrentThreadAllocatedBytes();
         LogRecord decoded = convert(sent, rules).records().get(0);
@@ -254,8 +255,8 @@ class BatchConversionTest {
                 MemoryRecords.withTransactionalRecords(Compression.NONE, 7, (short) 0, 0, RECORDS))) {
             assertThatThrownBy(() -> convert(records)).isInstanceOf(InvalidRecordException.class);
         }
-        assertThatThrownBy(
-                        () -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, Standing.NONE, 0))
+        assertThatThrownBy(() -> BatchConversion.convert(
+                        batch(CompressionType.ZSTD, RECORDS), (short) 6, RULES, Standing.NONE, 0))
                 .isInstanceOf(UnsupportedCompressionTypeException.class);
     }
 

@@ -51,15 +51,17 @@ final class LargeRecordReadersTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     private final String topic = KafkaProxies.uniqueName();
-    private final Daybook daybook = Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), PROXIES.namespace())
-            .join());
+    private final Daybook daybook =
+            Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), PROXIES.namespace())
+                    .join());
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @BeforeAll
     static void start() {
         // One record as JSON exceeds all of this memory.
-        PROXIES.start(KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(24)).build());
+        PROXIES.start(
+                KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(24)).build());
     }
 
     @AfterAll
@@ -84,7 +86,8 @@ final class LargeRecordReadersTest {
     }
 
     private Stream<String> get(int from, String type) throws Exception {
-        URI uri = URI.create("%s/v1/streams/%s/records?from=%s".formatted(PROXIES.first().url(), topic, from));
+        URI uri = URI.create(
+                "%s/v1/streams/%s/records?from=%s".formatted(PROXIES.first().url(), topic, from));
         return http.send(HttpRequest.newBuilder(uri).header("Accept", type).build(), BodyHandlers.ofLines())
                 .body();
     }
@@ -104,7 +107,8 @@ final class LargeRecordReadersTest {
                 .maxResponseMessageLength(GRPC_DEFAULT_BYTES)
                 .responseTimeout(TIMEOUT)
                 .build(DataGrpc.DataBlockingStub.class);
-        Iterator<ReadResponse> session = grpc.readSession(readFrom(0).setUntil(3).build());
+        Iterator<ReadResponse> session =
+                grpc.readSession(readFrom(0).setUntil(3).build());
         try (Stream<String> events = get(0, "text/event-stream")) {
             // The proxy disconnects a client that does not read while memory is scarce.
             CompletableFuture<Void> eventsRead = CompletableFuture.runAsync(() -> {
@@ -126,7 +130,10 @@ final class LargeRecordReadersTest {
         try (LogReader reader = daybook.openReader(topic)) {
             for (int i = 0; i < 3; i++) {
                 assertThat(reader.next(TIMEOUT).value().length).isEqualTo(sizes.get(i));
-                assertThat(grpc.read(readFrom(i).build()).getRecords(0).getValue().size())
+                assertThat(grpc.read(readFrom(i).build())
+                                .getRecords(0)
+                                .getValue()
+                                .size())
                         .isEqualTo(sizes.get(i));
                 for (String type : List.of("application/json", "application/x-ndjson", "text/event-stream")) {
                     try (Stream<String> lines = get(i, type)) {

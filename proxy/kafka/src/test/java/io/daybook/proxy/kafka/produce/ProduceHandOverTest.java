@@ -47,8 +47,9 @@ final class ProduceHandOverTest {
     private static final int BACKLOG = 20;
 
     private final KafkaProxies proxies = new KafkaProxies();
-    private final Daybook daybook = Daybook.of(
-            Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join());
+    private final Daybook daybook =
+            Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
+                    .join());
     private long sent;
 
     @BeforeEach

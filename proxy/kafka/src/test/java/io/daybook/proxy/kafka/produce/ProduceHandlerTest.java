@@ -186,7 +186,8 @@ final class ProduceHandlerTest {
         return request(
                 topic,
                 0,
-                MemoryRecords.withIdempotentRecords(0, Compression.NONE, 7, (short) 0, first, 0, numbers(first, count)));
+                MemoryRecords.withIdempotentRecords(
+                        0, Compression.NONE, 7, (short) 0, first, 0, numbers(first, count)));
     }
 
     @Test

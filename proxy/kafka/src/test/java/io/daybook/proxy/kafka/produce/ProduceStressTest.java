@@ -88,7 +88,8 @@ final class ProduceStressTest {
             try (ProxyProcess proxy = ProxyProcess.start(
                             new ProxyProcess.Config(SharedCluster.uri(), ClientConfig.DEFAULT, small, CONFIG));
                     Admin admin = Admin.create(Map.of(
-                            "bootstrap.servers", proxy.kafkaAddress().orElseThrow().toString()))) {
+                            "bootstrap.servers",
+                            proxy.kafkaAddress().orElseThrow().toString()))) {
                 for (String topic : round == 0 ? TOPICS : List.<String>of()) {
                     create(admin, topic);
                 }
@@ -121,7 +122,9 @@ final class ProduceStressTest {
     }
 
     private static void create(Admin admin, String topic) throws Exception {
-        admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 1))).all().get();
+        admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 1)))
+                .all()
+                .get();
     }
 
     private static void join(List<Future<?>> clients) {

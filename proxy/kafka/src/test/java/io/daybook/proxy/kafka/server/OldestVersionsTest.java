@@ -19,7 +19,8 @@ final class OldestVersionsTest {
 
             assertThat(response.data().apiKeys())
                     .isNotEmpty()
-                    .allMatch(api -> api.minVersion() <= ApiKeys.forId(api.apiKey()).oldestVersion());
+                    .allMatch(api ->
+                            api.minVersion() <= ApiKeys.forId(api.apiKey()).oldestVersion());
         }
     }
 }
