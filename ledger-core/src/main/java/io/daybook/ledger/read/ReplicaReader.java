@@ -87,9 +87,6 @@ final class ReplicaReader {
 
     private long timerAtNanos;
 
-    /** The metadata request that a search of all bookies has overtaken. Until it ends, reads start with such a search. */
-    private @Nullable Promise<Void> overtaken;
-
     ReplicaReader(LedgerId ledger, EntryDigest digest, TailWatch tail, ClientLoop clientLoop, Loop loop) {
         this.ledger = ledger;
         this.replication = tail.metadata().replication();
@@ -150,13 +147,7 @@ final class ReplicaReader {
             long last,
             long bytesMax,
             BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> result) {
-        Read read = new Read(first, stride, last, bytesMax, result, Scope.KNOWN_ENSEMBLE);
-        if (overtaken != null && !overtaken.isDone() && read.mayAskAllBookies()) {
-            inFlight.add(read);
-            read.askAllBookies(overtaken, () -> start(read));
-        } else {
-            start(read);
-        }
+        start(new Read(first, stride, last, bytesMax, result, Scope.KNOWN_ENSEMBLE));
     }
 
     /** Fails all reads in flight with {@code why}. */
@@ -394,7 +385,9 @@ final class ReplicaReader {
             // Update the moving average. A response with eight or more entries replaces it completely.
             int count = Math.min(8, entries.size());
             payloadBytes = (payloadBytes * (8 - count) + bytes / entries.size() * count) / 8;
-            tail.advanceLac(confirmed);
+            if (scope != Scope.ALL_BOOKIES) {
+                tail.advanceLac(confirmed);
+            }
             inFlight.remove(this);
             clientLoop.readMetrics().onRead(search.elapsedNanos(responseNanos), search.tried());
             result.accept(entries, null);
@@ -435,10 +428,10 @@ final class ReplicaReader {
         }
 
         /**
-         * All copies of a confirmed entry are equal, unless a metadata restore has reused the ledger's id. The reader of
-         * a stream detects that, because each entry names its stream and segment.
+         * All copies of a confirmed entry are equal, unless a metadata restore has reused the ledger's id. A bookie
+         * serves no entries of a reused id that it has detected, and each entry of a stream names its stream and segment.
          */
-        boolean mayAskAllBookies() {
+        private boolean mayAskAllBookies() {
             return first <= tail.lastAddConfirmed() && tail.metadata().custom().containsKey(STREAM_KEY);
         }
 
@@ -452,7 +445,7 @@ final class ReplicaReader {
                 if (failure == null || failure instanceof LedgerException.NoSuchLedger) {
                     retryIfMoved(refresh);
                 } else {
-                    askAllBookies(refresh, () -> {
+                    askAllBookies(() -> {
                         if (refresh.isDone()) {
                             retryIfMoved(refresh);
                         } else {
@@ -463,10 +456,9 @@ final class ReplicaReader {
             });
         }
 
-        void askAllBookies(Promise<Void> refresh, Runnable notFound) {
+        private void askAllBookies(Runnable notFound) {
             BiConsumer<@Nullable List<LedgerEntry>, @Nullable LedgerException> searched = (entries, closed) -> {
                 if (entries != null) {
-                    overtaken = refresh;
                     inFlight.remove(this);
                     result.accept(entries, null);
                 } else if (closed != null) {
@@ -475,7 +467,8 @@ final class ReplicaReader {
                     notFound.run();
                 }
             };
-            start(new Read(first, stride, last, bytesMax, searched, Scope.ALL_BOOKIES));
+            long confirmed = Math.min(last, tail.lastAddConfirmed());
+            start(new Read(first, stride, confirmed, bytesMax, searched, Scope.ALL_BOOKIES));
         }
 
         private void retryIfMoved(Promise<Void> refresh) {

@@ -188,7 +188,17 @@ class CatchUpDuringOutageTest {
         world.runFor(Duration.ofMinutes(2));
 
         consumer.readUntil(tail);
+        long start = world.now();
         assertThatThrownBy(() -> consumer.readUntil(tail + 1)).isInstanceOf(StreamException.Unavailable.class);
+        // A follower that polls without waiting must learn of the outage too.
+        assertThat(Duration.ofNanos(world.now() - start)).isLessThan(Duration.ofSeconds(1));
+
+        world.network().latency(consumer.node.name(), SimWorld.METADATA, Duration.ZERO);
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(20));
+        CompletableFuture<Void> next = new Consumer(Route.PROXY).startReadingUntil(tail + 1);
+        world.runFor(PAUSE);
+        assertThat(next).isNotDone();
     }
 
     private void readAfterRepairs(Route route, int lostBookies) {

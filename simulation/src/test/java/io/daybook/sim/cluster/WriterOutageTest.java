@@ -156,9 +156,11 @@ class WriterOutageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ordered", "closed", "expired"})
+    @ValueSource(strings = {"ordered", "gapless", "closed", "expired"})
     void stopsAfterATimeoutIfItIs(String reason) {
-        StreamWriter writer = open(WriterOptions.DEFAULT.withOrdered(reason.equals("ordered")));
+        StreamWriter writer = open(WriterOptions.DEFAULT
+                .withOrdered(reason.equals("ordered"))
+                .withStopOnRefusal(reason.equals("gapless")));
         isolate("client");
         awaitTimeout(writer.append(RECORD));
 

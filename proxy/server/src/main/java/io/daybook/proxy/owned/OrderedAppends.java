@@ -156,6 +156,7 @@ final class OrderedAppends implements Appends {
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
         Promise<AppendResult> response = loop.promise();
         loop.run(() -> {
+            serial &= !waiting.isEmpty() || !inFlight.isEmpty();
             waiting.add(new Request(records, options, response));
             sendWaiting();
         });

@@ -1,5 +1,6 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.stream.LogStream;
@@ -34,6 +35,8 @@ final class SharedTail {
     private static final Duration FOREVER = Duration.ofDays(36_500);
     private static final Duration SEALED_CHECK_INTERVAL = Duration.ofSeconds(1);
 
+    private static final Duration OUTAGE_CHECK_INTERVAL = Duration.ofSeconds(1);
+
     private final LogStream stream;
     private final Loop loop;
     private final EndListener onEnd;
@@ -46,6 +49,7 @@ final class SharedTail {
     // The offset after the last buffered record, or -1 until the reader is open.
     private volatile long next = -1;
     private @Nullable Throwable outage;
+    private boolean checkingOutage;
     private boolean closed;
 
     /** A listener that is notified when the shared tail stops. */
@@ -106,6 +110,7 @@ final class SharedTail {
             end(null);
             return;
         }
+        outage = null;
         add(records);
         if (records.endOfStream()) {
             checkSealedLater(from);
@@ -126,10 +131,10 @@ final class SharedTail {
             return;
         }
         Futures.whenDone(loop.adopt(stream.tail()), loop, (tail, stillFailing) -> {
-            if (stillFailing instanceof StreamException.Unavailable) {
-                outage = stillFailing;
+            outage = stillFailing instanceof StreamException.Unavailable ? stillFailing : null;
+            if (outage != null) {
                 wake();
-                outage = null;
+                checkOutageLater();
             }
             if (!closed) {
                 read(from);
@@ -137,7 +142,23 @@ final class SharedTail {
         });
     }
 
-    /** Returns why the followers that are being woken should stop waiting for records, or null. */
+    /** Finds the end of an outage, which the reader of an idle stream does not report. */
+    private void checkOutageLater() {
+        if (closed || outage == null || checkingOutage) {
+            return;
+        }
+        checkingOutage = true;
+        Futures.whenDone(
+                Async.delay(loop, OUTAGE_CHECK_INTERVAL).thenCompose(due -> stream.tail()), loop, (tail, failure) -> {
+                    checkingOutage = false;
+                    if (!(failure instanceof StreamException.Unavailable)) {
+                        outage = null;
+                    }
+                    checkOutageLater();
+                });
+    }
+
+    /** Returns why followers at the tail should not wait for records, or null. */
     @Nullable
     Throwable outage() {
         return outage;

@@ -99,9 +99,10 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     public PartitionReader open(FetchTarget target, TopicPartition partition, LogStream stream, long offset) {
         PartitionReader old = readers.get(target);
         boolean afterOutage = old != null && old.error() == Errors.KAFKA_STORAGE_ERROR;
-        discard(target);
         PartitionReader reader = new PartitionReader(
                 partition, stream, offset, afterOutage, components, executor, turns, this::onChange);
+        // The old reader closes second, so that what is known about the partition stays available for an outage.
+        discard(target);
         if (old != null && old.stream().equals(stream.id()) && old.wasLeader()) {
             reader.onLeading();
         }

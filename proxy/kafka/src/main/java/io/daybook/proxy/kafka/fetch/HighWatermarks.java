@@ -126,7 +126,10 @@ final class HighWatermarks implements MetadataCache.Listener {
                 .recoverWith(
                         TimeoutException.class,
                         slow -> owners.check()
-                                .thenCompose(confirmed -> confirmed && watermark.isSettled(known)
+                                .thenCompose(confirmed -> confirmed
+                                                && watermark.isSettled(known)
+                                                && watermark.tailWithOwnAppends(known.info())
+                                                        == known.info().tail()
                                         ? CompletableFuture.completedFuture(derive.apply(known.info()))
                                         : lookup));
     }
@@ -206,7 +209,7 @@ final class HighWatermarks implements MetadataCache.Listener {
             }
             OptionalLong own = ownTail(known.info());
             return own.isEmpty() && known.conclusive() && (recheckOverdue || isCurrent(known))
-                    ? OptionalLong.of(known.info().tail())
+                    ? OptionalLong.of(tailWithOwnAppends(known.info()))
                     : own;
         }
 
@@ -214,6 +217,16 @@ final class HighWatermarks implements MetadataCache.Listener {
         private OptionalLong ownTail(StreamInfo info) {
             OptionalLong own = components.owned().acknowledgedTail(info.name(), stream.id());
             return isSelf(info.owner()) && own.orElse(-1) >= info.tail() ? own : OptionalLong.empty();
+        }
+
+        /** This proxy can acquire a stream and append to it before it is notified of that acquisition. */
+        private long tailWithOwnAppends(StreamInfo info) {
+            return Math.max(
+                    info.tail(),
+                    components
+                            .owned()
+                            .acknowledgedTail(info.name(), stream.id())
+                            .orElse(0));
         }
 
         private boolean isUnchanged(Description known) {
@@ -268,7 +281,7 @@ final class HighWatermarks implements MetadataCache.Listener {
             StreamOwner owner = info.owner();
             OptionalLong own = ownTail(info);
             if (own.isPresent() || isConclusive(info)) {
-                return loop.completed(own.orElse(info.tail()));
+                return loop.completed(own.orElse(tailWithOwnAppends(info)));
             }
             if (owner == null) {
                 // The stream is not acquired, because a direct writer may return to it.

@@ -118,11 +118,20 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private void noteProgress(List<PingResult> responses) {
         if (failing && whileFailing.isEmpty()) {
             // A change after the loss of the connection cannot be from before a shared outage.
-            othersAdvance = confirmedWhileDisconnected;
+            othersAdvance = confirmedWhileDisconnected && hasNewChanges(flushed, responses);
             whileFailing = responses;
-        } else if (failing && !responses.equals(whileFailing)) {
+        } else if (failing && hasNewChanges(whileFailing, responses)) {
             othersAdvance = true;
         }
+    }
+
+    /** Returns whether a running proxy has started or has seen a change. One that has stopped or stalled has not. */
+    static boolean hasNewChanges(List<PingResult> before, List<PingResult> now) {
+        return now.stream()
+                .filter(response -> !response.equals(PingResult.REFUSED))
+                .anyMatch(response -> before.stream()
+                        .noneMatch(earlier -> earlier.instanceId().equals(response.instanceId())
+                                && earlier.changes() == response.changes()));
     }
 
     /**
@@ -136,7 +145,9 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     }
 
     private Promise<Boolean> flushIfChanged(List<PingResult> responses) {
-        if (responses.equals(flushed) && responses.stream().allMatch(response -> response.changes() > 0)) {
+        if (responses.size() == flushed.size()
+                && !hasNewChanges(flushed, responses)
+                && responses.stream().allMatch(response -> response.changes() > 0)) {
             return loop.completed(true);
         }
         return flushes.next().thenApply(done -> {

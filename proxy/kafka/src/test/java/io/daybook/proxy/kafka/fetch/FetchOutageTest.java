@@ -165,6 +165,18 @@ class FetchOutageTest {
     }
 
     @Test
+    void letsTheOnlyConsumerOfAnIdlePartitionSeek() throws IOException {
+        writeDirectly();
+        Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
+        // The proxy copies the metadata while this fetch waits.
+        assertThat(consumer.fetch(fetchOf("idle", 1).setMaxWaitMs(3_000))).hasSize(1);
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isOne();
+        relay.dropResponses(true);
+
+        Awaiting.value("the record arrives again", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
+    }
+
+    @Test
     void letsANewConsumerReadTheSegmentsBehindARunningOne() throws IOException {
         writeDirectly();
         writeDirectly();
