@@ -156,11 +156,9 @@ class WriterOutageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ordered", "gapless", "closed", "expired"})
+    @ValueSource(strings = {"ordered", "closed", "expired"})
     void stopsAfterATimeoutIfItIs(String reason) {
-        StreamWriter writer = open(WriterOptions.DEFAULT
-                .withOrdered(reason.equals("ordered"))
-                .withStopOnRefusal(reason.equals("gapless")));
+        StreamWriter writer = open(WriterOptions.DEFAULT.withOrdered(reason.equals("ordered")));
         isolate("client");
         awaitTimeout(writer.append(RECORD));
 

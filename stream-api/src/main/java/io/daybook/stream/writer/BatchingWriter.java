@@ -865,11 +865,11 @@ final class BatchingWriter implements StreamWriter {
     /** Handles a timeout during a metadata outage. The writer stays open if it can, because no other could be opened. */
     private void onOutage(String reason) {
         drain();
-        // A writer that must leave no gap stops at its first failure. That of a system stream, whose name starts with
-        // a dot, has no application waiting for a timeout, so its requests keep waiting.
-        if (closing || !truncations.isIdle() || (stopOnRefusal && !env.name().startsWith("."))) {
+        // An ordered writer stops at its first failure. That of a system stream, whose name starts with a dot, has no
+        // application waiting for a timeout, so its requests keep waiting.
+        if (closing || !truncations.isIdle() || (ordered && !env.name().startsWith("."))) {
             chain.giveUp(reason, null);
-        } else if (!stopOnRefusal) {
+        } else if (!ordered) {
             timeOutRequests(reason);
         }
     }

@@ -55,7 +55,10 @@ final class RecentAppends {
     boolean isRetry(long first, RecordParts records, long next) {
         long end = first + records.size();
         if (records.standing().keepsNumbers()
-                && (end <= next || unfinished || records.parts().size() > 1)) {
+                && (end <= next
+                        || unfinished
+                        || appends.isEmpty()
+                        || records.parts().size() > 1)) {
             return true;
         }
         long knownFrom = next;

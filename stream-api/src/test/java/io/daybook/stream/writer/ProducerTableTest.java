@@ -65,6 +65,19 @@ class ProducerTableTest {
     }
 
     @Test
+    void continuesAppendWithUnknownBoundariesOnlyIfProducerKeepsItsNumbers() {
+        table.load(List.of(entry(1).addRanges(STORED).build()));
+        ProducerSequence last = ProducerSequence.ofRecords(1, 0, 12);
+        List<EncodedRecords> two =
+                List.of(EncodedRecords.encode(List.of(LogRecord.of("x"), LogRecord.of("y")), Codec.NONE));
+
+        assertThat(table.refusal(last, new RecordParts(two, new RecordParts.Standing(false, true)), "s"))
+                .isNull();
+        assertThat(table.refusal(last, new RecordParts(two, RecordParts.Standing.NONE), "s"))
+                .isInstanceOf(StreamException.SequenceGap.class);
+    }
+
+    @Test
     void trustsOnlyListedRangesInSnapshotOfEarlierRelease() {
         loadAndReload(List.of(entry(1).addRanges(STORED).build(), entry(2).build()));
 

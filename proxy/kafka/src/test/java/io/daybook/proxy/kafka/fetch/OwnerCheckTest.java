@@ -1,0 +1,21 @@
+package io.daybook.proxy.kafka.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.proxy.owned.PingResult;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OwnerCheckTest {
+    private static boolean isNew(PingResult response) {
+        return OwnerCheck.hasNewChanges(List.of(new PingResult("a", false, 3)), List.of(response));
+    }
+
+    @Test
+    void takesOnlyChangesAndStartsAsSignsThatAnotherProxyHasZooKeeper() {
+        assertThat(isNew(new PingResult("a", false, 4))).isTrue();
+        assertThat(isNew(new PingResult("b", false, 3))).isTrue();
+        assertThat(isNew(new PingResult("a", true, 3))).isFalse();
+        assertThat(isNew(PingResult.REFUSED)).isFalse();
+    }
+}
