@@ -80,7 +80,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final List<ProcessRegistry.Subscription> subscriptions;
     private volatile @Nullable FailureDetector detector;
     private volatile @Nullable CutOffDetector cutOffDetector;
-    private final AtomicLong notifications = new AtomicLong(1);
+    private final AtomicLong registrationChanges = new AtomicLong(1);
     private final Map<String, Long> ownedIds = new ConcurrentHashMap<>();
 
     /** Creates a service that runs on one loop, and starts its background tasks. */
@@ -144,25 +144,12 @@ public final class OwnedStreams implements AutoCloseable {
             return main.completed(null);
         });
         registered.addListener((current, ended) -> {
-            notifications.incrementAndGet();
+            registrationChanges.incrementAndGet();
             placement.onRegistrationsChanged();
             waits.onRegistrationsChanged();
         });
-        MetadataCache.Listener counter = new MetadataCache.Listener() {
-            @Override
-            public void onStreamChanged(StreamId id) {
-                notifications.incrementAndGet();
-            }
-
-            @Override
-            public void onUnknownChanges() {
-                notifications.incrementAndGet();
-            }
-        };
-        this.subscriptions = List.of(
-                cache.subscribe(waits),
-                cache.subscribe(counter),
-                namespace.registry().subscribe(Redirects::isProxy, registered::update));
+        this.subscriptions =
+                List.of(cache.subscribe(waits), namespace.registry().subscribe(Redirects::isProxy, registered::update));
         readerRecovery.start();
         balancer.start();
         countBalancer.start();
@@ -310,7 +297,7 @@ public final class OwnedStreams implements AutoCloseable {
         return new PingResult(
                 namespace.registry().instanceId(),
                 running != null && running.isStalled(),
-                notifications.get() + tables.acquisitions());
+                registrationChanges.get() + tables.acquisitions());
     }
 
     /** Returns whether a proxy is registered at another address. */

@@ -5,8 +5,8 @@ package io.daybook.proxy.owned;
  *
  * @param instanceId identifies the process that has responded
  * @param stalled whether one of its loops is stuck, or none of its pending appends completes
- * @param changes grows before the process appends to a stream that it has acquired, and when it learns of a change of a
- *     stream or of the proxies; 0 if it is unknown
+ * @param changes grows before the process appends to a stream that it has acquired, and when it learns of a change of the
+ *     proxies; 0 if it is unknown
  */
 public record PingResult(String instanceId, boolean stalled, long changes) {
     /** Stands for a refused connection. */

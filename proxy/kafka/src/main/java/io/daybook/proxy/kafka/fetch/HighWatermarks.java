@@ -114,24 +114,41 @@ final class HighWatermarks implements MetadataCache.Listener {
     /**
      * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives the
      * result from its last description. Only the metadata store can describe a stream without an open segment.
+     *
+     * @param needsEnd whether the result must include all records; otherwise it needs no confirmation during an outage
      */
     <T> CompletableFuture<T> orLastKnown(
-            LogStream stream, CompletableFuture<T> lookup, Function<StreamInfo, T> derive) {
+            LogStream stream, CompletableFuture<T> lookup, boolean needsEnd, Function<StreamInfo, T> derive) {
         Watermark watermark = watched.get(stream.id());
         Description known = watermark == null ? null : watermark.last;
         if (watermark == null || known == null || !LatestOffsets.hasEnded(known.info())) {
             return lookup;
         }
-        return Async.withTimeout(watermark.loop, IDLE_LOOKUP_TIMEOUT, "describing a stream", lookup)
+        Duration wait = metadata.areEventsInterrupted() ? Duration.ZERO : IDLE_LOOKUP_TIMEOUT;
+        return Async.withTimeout(watermark.loop, wait, "describing a stream", lookup)
                 .recoverWith(
                         TimeoutException.class,
-                        slow -> owners.check()
-                                .thenCompose(confirmed -> confirmed
-                                                && watermark.isSettled(known)
-                                                && watermark.tailWithOwnAppends(known.info())
-                                                        == known.info().tail()
-                                        ? CompletableFuture.completedFuture(derive.apply(known.info()))
-                                        : lookup));
+                        slow -> owners.check().thenCompose(confirmed -> {
+                            boolean outage = metadata.areEventsInterrupted();
+                            if (!watermark.isSettled(known)
+                                    || watermark.tailWithOwnAppends(known.info())
+                                            > known.info().tail()) {
+                                return lookup;
+                            }
+                            if (confirmed || (outage && !needsEnd)) {
+                                return CompletableFuture.completedFuture(derive.apply(known.info()));
+                            }
+                            if (outage) {
+                                throw new KafkaStorageException("its end cannot be confirmed without ZooKeeper");
+                            }
+                            return lookup;
+                        }));
+    }
+
+    /** Returns whether a stream is being fetched, and has been described. */
+    boolean isKnown(LogStream stream) {
+        Watermark watermark = watched.get(stream.id());
+        return watermark != null && watermark.last != null;
     }
 
     /** Returns the start of a turn in the next lane. The turn lasts until {@code end} completes. */

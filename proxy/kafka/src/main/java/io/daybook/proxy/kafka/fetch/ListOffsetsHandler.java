@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -30,6 +31,8 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 /** Serves ListOffsets, which finds the earliest offset of a partition, its latest offset, or the offset of a time. */
 final class ListOffsetsHandler implements ApiHandler {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(25);
+    /** Long enough for the bookies to report the end of an open segment. */
+    private static final Duration OUTAGE_TIMEOUT = Duration.ofMillis(1_500);
     /** Thousands of simultaneous lookups would be so slow that each is repeated in the metadata store. */
     private static final int PARALLELISM = 64;
 
@@ -81,8 +84,8 @@ final class ListOffsetsHandler implements ApiHandler {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                     continue;
                 }
-                lookups.add(() -> topic.thenCompose(known ->
-                                find(streams.stream(known, partition.partition()), query.timestamp(), lastStart))
+                lookups.add(() -> topic.thenCompose(
+                                known -> find(known, partition.partition(), query.timestamp(), lastStart))
                         .thenApply(found -> result.setOffset(found.offset()).setTimestamp(found.timestamp()))
                         .exceptionally(failure -> result.setErrorCode(
                                 streams.report(partition, failure).code())));
@@ -92,19 +95,28 @@ final class ListOffsetsHandler implements ApiHandler {
                 .thenApply(done -> new ListOffsetsResponse(response));
     }
 
-    private CompletableFuture<Found> find(LogStream stream, long timestamp, Deadline lastStart) {
+    private CompletableFuture<Found> find(Topic topic, int index, long timestamp, Deadline lastStart) {
+        LogStream stream = streams.stream(topic, index);
+        if (isOutage()
+                && topic.partitions().get(index).owner().isEmpty()
+                && !watermarks.isKnown(stream)
+                && components
+                        .owned()
+                        .acknowledgedTail(stream.name(), stream.id())
+                        .isEmpty()) {
+            throw needsZooKeeper();
+        }
         if (lastStart.expired(components.loop().clock())) {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
         if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
                 || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
-            return watermarks
-                    .orLastKnown(stream, streams.describe(stream), info -> info)
+            return limitDuringOutage(watermarks.orLastKnown(stream, streams.describe(stream), false, info -> info))
                     .thenApply(info -> Found.withoutTime(info.head()));
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            return watermarks
-                    .orLastKnown(stream, latest.find(stream).thenApply(LatestOffsets.Latest::offset), StreamInfo::tail)
+            CompletableFuture<Long> end = latest.find(stream).thenApply(LatestOffsets.Latest::offset);
+            return limitDuringOutage(watermarks.orLastKnown(stream, end, true, StreamInfo::tail))
                     .thenApply(Found::withoutTime);
         }
         if (timestamp < 0 && timestamp != ListOffsetsRequest.MAX_TIMESTAMP) {
@@ -112,11 +124,30 @@ final class ListOffsetsHandler implements ApiHandler {
             return CompletableFuture.completedFuture(Found.NOTHING);
         }
         // Finding the latest offset also makes all acknowledged records visible to the search.
-        return latest.find(stream).thenCompose(end -> {
+        return limitDuringOutage(latest.find(stream)).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
             return timestamp == ListOffsetsRequest.MAX_TIMESTAMP
                     ? search.largest(lastStart)
                     : search.firstFrom(timestamp);
         });
+    }
+
+    /** Fails a lookup that is slow during a metadata outage, because the fetches of its connection wait behind it. */
+    private <T> CompletableFuture<T> limitDuringOutage(CompletableFuture<T> lookup) {
+        return Async.withTimeout(components.loop(), OUTAGE_TIMEOUT, "finding an offset", lookup)
+                .recoverWith(TimeoutException.class, slow -> {
+                    if (lookup.isDone()) {
+                        return lookup;
+                    }
+                    return isOutage() ? CompletableFuture.failedFuture(needsZooKeeper()) : limitDuringOutage(lookup);
+                });
+    }
+
+    private boolean isOutage() {
+        return components.namespace().cache().areEventsInterrupted();
+    }
+
+    private static KafkaStorageException needsZooKeeper() {
+        return new KafkaStorageException("its offsets cannot be found without ZooKeeper");
     }
 }

@@ -147,7 +147,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // ---- locating the position
 
     private void locate(long sinceNanos) {
-        whenDone(components.watermarks().orLastKnown(stream, watermark.describe(), known -> known), info -> {
+        whenDone(components.watermarks().orLastKnown(stream, watermark.describe(), false, known -> known), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
             if (buffer.position() < head) {

@@ -165,6 +165,37 @@ class FetchOutageTest {
     }
 
     @Test
+    void keepsTheEndOfAnIdlePartitionAfterMissingAChangeOfAnotherStream() throws IOException {
+        startPeer(uri);
+        // The wait lets both proxies notice each other.
+        assertThat(consumer.fetch(fetchOf("idle", 0).setMaxWaitMs(500))).hasSize(1);
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
+        relay.dropResponses(true);
+        direct.create("other").join();
+
+        assertThat(producer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .offset())
+                .isZero();
+    }
+
+    /** The fetches of a connection wait behind its ListOffsets. */
+    @Test
+    void refusesTheOffsetsOfAnUnknownPartitionWithoutWaitingForZooKeeper() throws IOException {
+        assertThat(consumer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .offset())
+                .isZero();
+        relay.dropResponses(true);
+
+        // These requests would exceed the test's timeout if each waited.
+        for (int i = 0; i < 50; i++) {
+            assertThat(consumer.listOffset("idle", ListOffsetsRequest.EARLIEST_TIMESTAMP)
+                            .errorCode())
+                    .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+        }
+        assertThat(offsets(consumer.fetch("busy", 0))).containsExactly(0L);
+    }
+
+    @Test
     void letsTheOnlyConsumerOfAnIdlePartitionSeek() throws IOException {
         writeDirectly();
         Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
@@ -190,12 +221,13 @@ class FetchOutageTest {
 
     @Test
     void sendsOlderClientsAwayIfOnlyThisProxyHasLostZooKeeper() throws IOException {
-        startPeer(uri);
+        ProxyProcess peer = startPeer(uri);
         assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
         relay.dropResponses(true);
 
         Awaiting.until("the consumer is redirected", () -> {
-            writeDirectly();
+            String other = direct.create(KafkaProxies.uniqueName()).join().name();
+            Awaiting.real(new ProxyCalls().take(peer.url(), other, true));
             consumer.send(fetchOf("idle", 0).setMaxWaitMs(500), 11);
             return consumer.receiveFetch().get(0).errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code();
         });
