@@ -124,12 +124,12 @@ final class ListOffsetsHandler implements ApiHandler {
             return CompletableFuture.completedFuture(Found.NOTHING);
         }
         // Finding the latest offset also makes all acknowledged records visible to the search.
-        return limitDuringOutage(latest.find(stream)).thenCompose(end -> {
+        return limitDuringOutage(latest.find(stream).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
             return timestamp == ListOffsetsRequest.MAX_TIMESTAMP
                     ? search.largest(lastStart)
                     : search.firstFrom(timestamp);
-        });
+        }));
     }
 
     /** Fails a lookup that is slow during a metadata outage, because the fetches of its connection wait behind it. */

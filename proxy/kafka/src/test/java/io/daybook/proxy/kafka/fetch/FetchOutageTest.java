@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Fetches from a proxy that loses ZooKeeper, or a partition. */
 @Tag("kafka")
@@ -180,6 +181,7 @@ class FetchOutageTest {
 
     /** The fetches of a connection wait behind its ListOffsets. */
     @Test
+    @Timeout(120)
     void refusesTheOffsetsOfAnUnknownPartitionWithoutWaitingForZooKeeper() throws IOException {
         assertThat(consumer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
                         .offset())
@@ -187,7 +189,7 @@ class FetchOutageTest {
         relay.dropResponses(true);
 
         // These requests would exceed the test's timeout if each waited.
-        for (int i = 0; i < 50; i++) {
+        for (int i = 0; i < 200; i++) {
             assertThat(consumer.listOffset("idle", ListOffsetsRequest.EARLIEST_TIMESTAMP)
                             .errorCode())
                     .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
