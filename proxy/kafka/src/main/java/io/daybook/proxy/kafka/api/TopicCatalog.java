@@ -43,6 +43,9 @@ public interface TopicCatalog {
     /** Registers a callback that receives, on any thread, the name of a topic that may have been created, grown or deleted. */
     default void onTopicChange(Consumer<String> callback) {}
 
+    /** Registers a callback that receives, on any thread, each partition that has been added to a cached topic. */
+    default void onPartitionAdded(Consumer<Topic.Partition> callback) {}
+
     /** Returns whether the callbacks miss no change. */
     default boolean reportsAllChanges() {
         return false;

@@ -56,6 +56,9 @@ final class HighWatermarks implements MetadataCache.Listener {
     /** How long a new reader or ListOffsets waits for the metadata of an idle stream that is being fetched. */
     private static final Duration IDLE_LOOKUP_TIMEOUT = Duration.ofSeconds(1);
 
+    /** Twice the default age at which clients refresh their metadata. */
+    private static final Duration DISCOVERY_TIME = Duration.ofMinutes(10);
+
     /** How long a description is used if the metadata store does not report all changes. */
     private static final long UNWATCHED_AGE_NANOS = 1_000_000_000;
 
@@ -145,7 +148,19 @@ final class HighWatermarks implements MetadataCache.Listener {
                         }));
     }
 
-    /** Returns whether a stream is being fetched, and has been described. */
+    /** Keeps the offsets of a new partition known, because running groups may first ask for them during an outage. */
+    void expectConsumers(LogStream stream) {
+        Watermark watermark = acquire(stream);
+        Async.on(watermark.loop, () -> {
+                    watermark.loop.schedule(DISCOVERY_TIME.toNanos(), watermark::release);
+                    return watermark.loop.adopt(owners.check()).thenCompose(checked -> watermark.describe());
+                })
+                .onComplete(
+                        info -> {},
+                        failure -> LOG.debug("cannot describe stream {}: {}", stream.name(), failure.getMessage()));
+    }
+
+    /** Returns whether a stream is being fetched or was just added, and has been described. */
     boolean isKnown(LogStream stream) {
         Watermark watermark = watched.get(stream.id());
         return watermark != null && watermark.last != null;

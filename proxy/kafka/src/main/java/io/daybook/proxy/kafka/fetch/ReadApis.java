@@ -34,6 +34,11 @@ public final class ReadApis {
         // The subscriptions end with the namespace.
         components.namespace().cache().subscribe(owners);
         components.namespace().cache().subscribe(watermarks);
+        catalog.onPartitionAdded(added -> {
+            if (streams.isLeader(added)) {
+                watermarks.expectConsumers(service.reads().stream(added.stream()));
+            }
+        });
         Semaphore sessionBytes = new Semaphore(
                 (int) Math.min(Integer.MAX_VALUE, service.memory().sharedTails().bytes() / SESSION_MEMORY_DIVISOR));
         AtomicInteger lastSession = new AtomicInteger();

@@ -72,6 +72,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     private final List<Runnable> callbacks = new CopyOnWriteArrayList<>();
 
     private final List<Consumer<String>> topicCallbacks = new CopyOnWriteArrayList<>();
+    private final List<Consumer<Topic.Partition>> partitionCallbacks = new CopyOnWriteArrayList<>();
     private final Map<StreamId, Place> partitions = new ConcurrentHashMap<>();
 
     /** For each read in flight, the streams that have changed since it began. It may turn out that they belong to its topic. */
@@ -234,6 +235,10 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                     for (Topic.Partition each : topic.partitions()) {
                         StreamId id = each.stream().id().orElseThrow();
                         partitions.put(id, new Place(name, each.index()));
+                        if (before != null
+                                && each.index() >= before.partitions().size()) {
+                            partitionCallbacks.forEach(callback -> callback.accept(each));
+                        }
                         if (changed.contains(id)) {
                             onStreamChanged(id);
                         }
@@ -507,6 +512,11 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     @Override
     public void onTopicChange(Consumer<String> callback) {
         topicCallbacks.add(callback);
+    }
+
+    @Override
+    public void onPartitionAdded(Consumer<Topic.Partition> callback) {
+        partitionCallbacks.add(callback);
     }
 
     @Override

@@ -18,6 +18,11 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -177,6 +182,28 @@ class FetchOutageTest {
         assertThat(producer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
                         .offset())
                 .isZero();
+    }
+
+    /** kafkajs needs the offsets of all its partitions before it continues after a rebalance. */
+    @Test
+    void knowsTheOffsetsOfAPartitionThatWasJustAdded() throws Exception {
+        try (Admin admin = proxies.admin()) {
+            admin.createPartitions(Map.of("busy", NewPartitions.increaseTo(2)))
+                    .all()
+                    .get();
+            // The proxy describes the new partition while this fetch waits.
+            assertThat(consumer.fetch(fetchOf("busy", 1).setMaxWaitMs(3_000))).hasSize(1);
+            relay.dropResponses(true);
+
+            TopicPartition added = new TopicPartition("busy", 1);
+            for (OffsetSpec spec : List.of(OffsetSpec.earliest(), OffsetSpec.latest())) {
+                assertThat(admin.listOffsets(Map.of(added, spec))
+                                .partitionResult(added)
+                                .get()
+                                .offset())
+                        .isZero();
+            }
+        }
     }
 
     /** The fetches of a connection wait behind its ListOffsets. */
