@@ -245,8 +245,8 @@ public interface LedgerWriter {
     }
 
     /**
-     * Checks whether an append is likely to succeed. Completes immediately with true while the metadata store is
-     * connected, because failed bookies can then be replaced. Otherwise asks the ledger's bookies.
+     * Checks whether the first append is likely to succeed, after {@link #advanceLastAddConfirmed} has made the bookies
+     * look the ledger up. Without the metadata store, enough bookies must have done so, and must still respond.
      *
      * @hidden
      */

@@ -1,6 +1,7 @@
 package io.daybook.ledger.write;
 
 import io.daybook.base.error.BrokenInvariantException;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Blocking;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.HandOver;
@@ -36,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,7 @@ import org.slf4j.LoggerFactory;
  */
 public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffects<Promise<Long>>, ClientLoop.Handle {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumWriter.class);
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(1);
 
     final LedgerId ledger;
     final ClientLoop clientLoop;
@@ -136,7 +139,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 protocol,
                 clientLoop.entryLimit(),
                 step -> loop.schedule(OversizedEntryDetector.RESEND_DELAY.toNanos(), () -> event(step)));
-        this.lacBroadcast = new LacBroadcast(ledger, protocol, digest, masterKey, clientLoop);
+        this.lacBroadcast = new LacBroadcast(
+                ledger, protocol, digest, masterKey, clientLoop, bookiesNeeded(this.metadata.replication()));
         this.announcer = new LacAnnouncer(loop, clientLoop.lacRateLimiter(), lacBroadcast::send);
         this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
         this.metadataUpdater = new MetadataUpdater(ledger, protocol, clientLoop, this::event);
@@ -545,16 +549,31 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     private Promise<Boolean> checkMembers() {
         Promise<Boolean> result = ClientPromise.of(loop);
-        if (isMetadataSuspended() && protocol.accepts()) {
-            Replication replication = metadata.replication();
+        boolean lookedUp = lacBroadcast.isAccepted();
+        if (!isMetadataSuspended() && (lookedUp || !protocol.accepts())) {
+            result.complete(true);
+        } else if (!isMetadataSuspended()) {
+            // An outage may have just begun. If the store responds, bookies that do not can be replaced.
+            Async.withTimeout(loop, LOOKUP_TIMEOUT, "waiting for the bookies", lacBroadcast.resend())
+                    .recoverWith(
+                            TimeoutException.class,
+                            slow -> clientLoop
+                                    .metadata()
+                                    .readLinearizable(ledger, loop)
+                                    .thenApply(found -> true))
+                    .onComplete(result::complete, result::completeExceptionally);
+        } else if (lookedUp && protocol.accepts()) {
             new ReachabilityCheck(clientLoop, result)
-                    .start(
-                            metadata.lastFragment().bookies(),
-                            replication.ensemble() - replication.writeQuorum() + replication.ackQuorum());
+                    .start(metadata.lastFragment().bookies(), bookiesNeeded(metadata.replication()));
         } else {
-            result.complete(!isMetadataSuspended());
+            result.complete(false);
         }
         return result;
+    }
+
+    /** Returns how many bookies of an ensemble give every entry an ack quorum. */
+    private static int bookiesNeeded(Replication replication) {
+        return replication.ensemble() - replication.writeQuorum() + replication.ackQuorum();
     }
 
     private <T> CompletableFuture<T> onLoop(Supplier<T> query) {
@@ -767,7 +786,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         Fragment last = next.lastFragment();
         missingCopies.onNewFragment(last);
         LOG.info("ledger={} continues from entry {} on {}", ledger, last.firstEntry(), last.bookies());
-        if (idle() && protocol.lastAddConfirmed() >= 0) {
+        if (idle() && (protocol.lastAddConfirmed() >= 0 || lacBroadcast.wasSent())) {
             // Readers ask the last fragment's bookies for the LAC. The writer is idle, so no entry would carry the LAC
             // to the new bookies.
             lacBroadcast.send(protocol.lastAddConfirmed());

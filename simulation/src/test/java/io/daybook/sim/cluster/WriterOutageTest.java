@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
+import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.service.Appended;
@@ -28,7 +30,9 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -94,6 +98,50 @@ class WriterOutageTest {
             world.await(writer.append(RECORD));
         }
         assertThat(world.await(client.describe("s")).segments()).hasSize(41);
+    }
+
+    @Test
+    void rollsOnlyToALedgerThatItsBookiesHaveLookedUp() {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        cluster.bookies()
+                .forEach(bookie -> world.network().cutBoth(bookie.node().name(), SimWorld.METADATA));
+        world.await(client.configure(
+                "s", config -> config.toBuilder().digestType(DigestType.CRC32).build()));
+        world.runFor(Duration.ofMillis(200));
+        world.metadata().outage(true);
+        world.runFor(RECONNECT);
+
+        assertThat(within(RECONNECT, writer.append(RECORD)).firstOffset()).isOne();
+
+        world.network().healAll();
+        world.metadata().outage(false);
+        world.runFor(Duration.ofSeconds(30));
+        assertThat(world.await(client.describe("s")).segments().get(0).endOffset())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void continuesAfterThePreparedLedgerHasLostABookie() {
+        world.await(client.configure(
+                "s",
+                config -> config.toBuilder()
+                        .replication(new Replication(2, 2, 2))
+                        .segmentAgeMax(Duration.ofMinutes(2))
+                        .build()));
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        world.runFor(Duration.ofSeconds(70));
+        long prepared = Collections.max(cluster.ledgers().keySet());
+        BookieId lost = Objects.requireNonNull(cluster.ledgers().get(prepared))
+                .lastFragment()
+                .bookies()
+                .get(0);
+        cluster.bookie(lost).node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        world.await(writer.append(RECORD));
+        world.metadata().outage(true);
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(within(RECONNECT, writer.append(RECORD)).firstOffset()).isEqualTo(2);
     }
 
     @Test

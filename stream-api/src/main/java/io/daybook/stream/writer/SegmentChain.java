@@ -508,7 +508,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** During a metadata outage, a successor whose bookies have failed could not be repaired. Appends continue during the check. */
+    /** During a metadata outage, a successor whose bookies have failed or do not know it could store nothing. Appends continue during the check. */
     private void rollIfUsable(SegmentWriter segment, Successor ready) {
         metadataBusy = true;
         Futures.whenDone(ready.ledger().canAppend(), loop, (usable, failure) -> {
