@@ -60,6 +60,7 @@ import org.slf4j.LoggerFactory;
 public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffects<Promise<Long>>, ClientLoop.Handle {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumWriter.class);
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(1);
+    private static final int LOOKUP_WAITS_MAX = 8;
 
     final LedgerId ledger;
     final ClientLoop clientLoop;
@@ -100,6 +101,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     // Whether an add has ever failed without a response. Until then, no entry can be suspected of being oversized.
     private boolean anyAddFailed;
     private boolean outlastsOutages;
+    private int lookupWaits;
     // The first refusal, if stopOnRefusal is set.
     private volatile @Nullable LedgerException stoppedBy;
     private volatile LedgerMetadata metadata;
@@ -553,21 +555,37 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         if (!isMetadataSuspended() && (lookedUp || !protocol.accepts())) {
             result.complete(true);
         } else if (!isMetadataSuspended()) {
-            // An outage may have just begun. If the store responds, bookies that do not can be replaced.
             Async.withTimeout(loop, LOOKUP_TIMEOUT, "waiting for the bookies", lacBroadcast.resend())
-                    .recoverWith(
-                            TimeoutException.class,
-                            slow -> clientLoop
-                                    .metadata()
-                                    .readLinearizable(ledger, loop)
-                                    .thenApply(found -> true))
+                    .recoverWith(TimeoutException.class, slow -> canReplaceMembers())
                     .onComplete(result::complete, result::completeExceptionally);
         } else if (lookedUp && protocol.accepts()) {
-            new ReachabilityCheck(clientLoop, result)
-                    .start(metadata.lastFragment().bookies(), bookiesNeeded(metadata.replication()));
+            return membersRespond();
         } else {
             result.complete(false);
         }
+        return result;
+    }
+
+    /**
+     * Bookies that respond to other requests may be waiting for the metadata store, and replacements might too. If so,
+     * their registrations soon expire. Otherwise they are faulty, and an append would have them replaced.
+     */
+    private Promise<Boolean> canReplaceMembers() {
+        return membersRespond()
+                .thenCompose(respond -> respond && ++lookupWaits <= LOOKUP_WAITS_MAX
+                        ? loop.completed(false)
+                        : clientLoop
+                                .metadata()
+                                .readLinearizable(ledger, loop)
+                                .thenApply(found ->
+                                        clientLoop.membership().writable().size()
+                                                >= bookiesNeeded(metadata.replication())));
+    }
+
+    private Promise<Boolean> membersRespond() {
+        Promise<Boolean> result = ClientPromise.of(loop);
+        new ReachabilityCheck(clientLoop, result)
+                .start(metadata.lastFragment().bookies(), bookiesNeeded(metadata.replication()));
         return result;
     }
 

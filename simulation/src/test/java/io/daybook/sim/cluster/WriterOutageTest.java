@@ -100,14 +100,15 @@ class WriterOutageTest {
         assertThat(world.await(client.describe("s")).segments()).hasSize(41);
     }
 
-    @Test
-    void rollsOnlyToALedgerThatItsBookiesHaveLookedUp() {
+    @ParameterizedTest
+    @ValueSource(ints = {200, 4_000, 40_000})
+    void rollsOnlyToALedgerThatItsBookiesHaveLookedUp(int millisUntilOutage) {
         StreamWriter writer = open(WriterOptions.DEFAULT);
         cluster.bookies()
                 .forEach(bookie -> world.network().cutBoth(bookie.node().name(), SimWorld.METADATA));
         world.await(client.configure(
                 "s", config -> config.toBuilder().digestType(DigestType.CRC32).build()));
-        world.runFor(Duration.ofMillis(200));
+        world.runFor(Duration.ofMillis(millisUntilOutage));
         world.metadata().outage(true);
         world.runFor(RECONNECT);
 
