@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -43,7 +44,8 @@ final class KafkaRestartTest {
             consumer.seek(PARTITION, 0);
             int read = 0;
             // Before the first fetch, currentLag() would send ListOffsets, which recovers the stream.
-            while (read == 0 || consumer.currentLag(PARTITION).orElseThrow() > 0) {
+            // During a slow recovery the lag is unknown, which does not claim the end.
+            while (read == 0 || !consumer.currentLag(PARTITION).equals(OptionalLong.of(0))) {
                 read += consumer.poll(Duration.ofSeconds(1)).count();
             }
             assertThat(read).isEqualTo(RECORDS);
