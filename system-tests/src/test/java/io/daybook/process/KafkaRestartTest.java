@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -45,7 +44,7 @@ final class KafkaRestartTest {
             int read = 0;
             // Before the first fetch, currentLag() would send ListOffsets, which recovers the stream.
             // During a slow recovery the lag is unknown, which does not claim the end.
-            while (read == 0 || !consumer.currentLag(PARTITION).equals(OptionalLong.of(0))) {
+            while (read == 0 || consumer.currentLag(PARTITION).orElse(1) > 0) {
                 read += consumer.poll(Duration.ofSeconds(1)).count();
             }
             assertThat(read).isEqualTo(RECORDS);
