@@ -454,7 +454,12 @@ final class SegmentChain implements OwnerLease.Listener {
         if (SegmentLedgers.isFencedOrDeleted(failure)) {
             state = State.REPAIRING;
             ifStillOwner(() -> {
-                LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
+                if (closing) {
+                    // A deletion makes the owner close its writer, and can fence the ledger before that has ended.
+                    LOG.debug("stream={} was fenced while closing: {}", env.name(), failure.getMessage());
+                } else {
+                    LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
+                }
                 repair(segment);
             });
         } else if (failure instanceof LedgerException.TooLarge) {
