@@ -3,6 +3,7 @@ package io.daybook.differential;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -107,6 +108,10 @@ final class ConfigSteps {
         someConfigs().forEach((name, value) -> {
             // The operations are set, delete, append and subtract. The last two are valid only for lists.
             int operation = name.equals("cleanup.policy") || draws.oneIn(4) ? draws.between(0, 3) : 0;
+            // See ListedDifference.EMPTY_ELEMENT, after which the configs of the brokers would differ.
+            if (value.isEmpty() && operation == OpType.APPEND.id()) {
+                operation = OpType.SET.id();
+            }
             resource.configs()
                     .add(new AlterableConfig().setName(name).setValue(value).setConfigOperation((byte) operation));
         });
@@ -118,6 +123,23 @@ final class ConfigSteps {
             seen.status(topic, response.responses().get(0).errorCode());
         });
         describe();
+    }
+
+    /** Validates a request that appends an empty element to a list. */
+    static void appendEmptyElement(BrokerPair pair, String topic) throws Exception {
+        var resource =
+                new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
+        resource.configs()
+                .add(new AlterableConfig()
+                        .setName("cleanup.policy")
+                        .setValue("")
+                        .setConfigOperation(OpType.APPEND.id()));
+        var request = new IncrementalAlterConfigsRequestData().setValidateOnly(true);
+        request.resources().add(resource);
+        pair.read(request.toString(), (broker, seen) -> {
+            var response = broker.call(request, 1, IncrementalAlterConfigsResponseData.class);
+            seen.status("empty element", response.responses().get(0).errorCode());
+        });
     }
 
     void describe() throws Exception {

@@ -76,6 +76,7 @@ public final class EdgeCases {
             }
         });
         String topic = newPartition(Map.of()).id.topic();
+        ConfigSteps.appendEmptyElement(pair, topic);
         pair.read(
                 "topic defaults",
                 (broker, seen) -> ConfigSteps.configsOf(broker, topic, 4)

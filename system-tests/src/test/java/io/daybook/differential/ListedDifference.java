@@ -52,6 +52,7 @@ public enum ListedDifference {
     APPEND_TIME(
             "keeps that type and refuses null header values",
             refused("null header value", "INVALID_RECORD") + "|" + refused("change to CreateTime", "INVALID_CONFIG")),
+    EMPTY_ELEMENT("appending an empty value to a list config", accepted("empty element")),
     SPELLING("keep their spelling", "spelling: Kafka false, Daybook FALSE"),
     OFFSETS_TOPIC("the topic `__consumer_offsets`", refused("offsets topic", "UNKNOWN_TOPIC_OR_PARTITION")),
     LOG_START("lack the log start offset", ".* log start in Produce: Kafka \\d+, Daybook -1"),
