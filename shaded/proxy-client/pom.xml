@@ -64,6 +64,7 @@
               <includes>
                 <include>io/daybook/ledger/DigestType*</include>
                 <include>io/daybook/ledger/Replication*</include>
+                <include>io/daybook/ledger/StreamEpochs*</include>
               </includes>
             </filter>
             <filter>

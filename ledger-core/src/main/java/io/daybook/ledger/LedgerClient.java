@@ -224,6 +224,16 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
+     * Asks all bookies for the latest epochs of some streams, without using the metadata store.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams) {
+        return CompletableFuture.completedFuture(new StreamEpochs.Survey(0, 0, List.of()));
+    }
+
+    /**
      * Returns this client's metrics, which are described in docs/metrics.md. They include
      * {@code daybook.client.read.damaged}, the number of replicas that failed digest verification, and
      * {@code daybook.client.read.lost}, the number of reads of confirmed entries that no bookie has.

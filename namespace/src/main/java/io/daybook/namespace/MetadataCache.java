@@ -1,6 +1,7 @@
 package io.daybook.namespace;
 
 import io.daybook.base.Internal;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -93,6 +94,9 @@ public interface MetadataCache {
 
     /** Returns whether the connection that reports changes is known to be lost. */
     boolean areEventsInterrupted();
+
+    /** Asks the bookies for the latest owners of some streams, without using the metadata store. */
+    CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams);
 
     /** Completes when the listeners have received the changes before this call, except those that are never reported. */
     CompletableFuture<Void> awaitEvents();

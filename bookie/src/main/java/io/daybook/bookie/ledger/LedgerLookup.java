@@ -2,13 +2,16 @@ package io.daybook.bookie.ledger;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Clock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +34,30 @@ public interface LedgerLookup {
     };
 
     /** Returns a lookup that reads from {@code ledgers} for the bookie {@code self}. It may be used from any loop. */
-    static LedgerLookup in(LedgerMetadataStore ledgers, BookieId self) {
-        return (ledgerId, owner) -> ledgers.readLinearizable(new LedgerId(ledgerId), owner)
-                .thenApply(metadata -> metadata == null ? null : Facts.of(metadata.value(), self));
+    static LedgerLookup in(LedgerMetadataStore ledgers, BookieId self, Clock clock) {
+        RecentEpochs recent = new RecentEpochs(clock);
+        return new LedgerLookup() {
+            @Override
+            public Promise<@Nullable Facts> read(long ledgerId, Loop owner) {
+                return ledgers.readLinearizable(new LedgerId(ledgerId), owner).<@Nullable Facts>thenApply(metadata -> {
+                    if (metadata == null) {
+                        return null;
+                    }
+                    recent.note(metadata.value().custom());
+                    return Facts.of(metadata.value(), self);
+                });
+            }
+
+            @Override
+            public StreamEpochs epochs(List<Long> streams) {
+                return recent.report(streams);
+            }
+        };
+    }
+
+    /** Returns what recent lookups have shown about some streams, or null if that is not recorded. */
+    default @Nullable StreamEpochs epochs(List<Long> streams) {
+        return null;
     }
 
     /**

@@ -339,7 +339,8 @@ public final class BookieServer {
         if (access != null) {
             access.namespaces().setSource(LedgerNamespaces.in(ledgerMetadata));
         }
-        LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(ledgerMetadata, id()) : LedgerLookup.OFF;
+        LedgerLookup lookup =
+                config.firstTouchCheck() ? LedgerLookup.in(ledgerMetadata, id(), control.clock()) : LedgerLookup.OFF;
         RestoreWatch restores = new RestoreWatch(
                 identity,
                 identityContext(clusterStore),

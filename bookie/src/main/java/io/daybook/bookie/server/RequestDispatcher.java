@@ -15,9 +15,11 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.Transport;
 import io.daybook.base.seam.TransportException;
 import io.daybook.bookie.gc.LocalLedgers;
+import io.daybook.bookie.ledger.LedgerLookup;
 import io.daybook.bookie.ledger.LedgerRegistry;
 import io.daybook.bookie.ledger.LedgerServices;
 import io.daybook.bookie.ledger.StatusCallback;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
@@ -45,6 +47,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private final Loops loops;
     private final ServerLimits limits;
     private final SpaceSource space;
+    private final LedgerLookup lookup;
     private final ByteBufAllocator allocator;
     private final List<ServerLoop> serverLoops = new ArrayList<>();
     private final ReadHandler reads;
@@ -88,6 +91,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         this.loops = loops;
         this.limits = limits;
         this.space = space;
+        this.lookup = services.lookup();
         this.allocator = allocator;
         this.reads = new ReadHandler(limits.batchBytes().bytes());
         this.connections = new ConnectionLimit(limits.connections());
@@ -332,6 +336,14 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private void info(RequestContext context, Request.BookieInfo info) {
         boolean total = (info.requested() & Request.BookieInfo.TOTAL) != 0;
         boolean free = (info.requested() & Request.BookieInfo.FREE) != 0;
+        if (!info.streams().isEmpty()) {
+            boolean valid = info.requested() == 0 && info.streams().size() <= StreamEpochs.STREAMS_MAX;
+            context.respond(
+                    valid
+                            ? new Response.BookieInfo(info.tag(), Status.OK, -1, -1, lookup.epochs(info.streams()))
+                            : new Response.BookieInfo(info.tag(), Status.BAD_REQUEST, -1, -1));
+            return;
+        }
         if (!total && !free) {
             context.respond(new Response.BookieInfo(info.tag(), Status.OK, -1, -1));
             return;

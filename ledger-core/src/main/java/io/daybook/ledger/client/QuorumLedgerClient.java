@@ -8,6 +8,7 @@ import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.Outcome;
@@ -20,6 +21,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
 import io.daybook.ledger.RepairHint;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.NewLedger;
@@ -32,6 +34,7 @@ import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.ClientPromise;
 import io.daybook.ledger.session.Ensemble;
 import io.daybook.ledger.session.EntryLimit;
+import io.daybook.ledger.session.EpochSurvey;
 import io.daybook.ledger.session.MetadataFailures;
 import io.daybook.ledger.session.ReachabilityCheck;
 import io.daybook.ledger.write.QuorumWriter;
@@ -42,6 +45,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
@@ -69,6 +74,8 @@ final class QuorumLedgerClient implements LedgerClient {
     private final Loops loops;
     private final Map<Loop, ClientLoop> clientLoops;
     private final Metrics metrics;
+    // Confined to the first loop.
+    private final Set<BookieId> overdueEpochs = new TreeSet<>();
     private final List<MetaStore.Watch> watches = new ArrayList<>();
     private final Closing closing;
     private volatile boolean closed;
@@ -342,6 +349,13 @@ final class QuorumLedgerClient implements LedgerClient {
                 loops.of(0),
                 (clientLoop, result) ->
                         new ReachabilityCheck(clientLoop, result).start(ReachabilityCheck.USUAL_ENSEMBLE));
+    }
+
+    @Override
+    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams) {
+        List<Long> ids = List.copyOf(Objects.requireNonNull(streams, "the streams must not be null"));
+        return runOn(
+                loops.of(0), (clientLoop, result) -> new EpochSurvey(clientLoop, ids, overdueEpochs, result).start());
     }
 
     @Override

@@ -6,6 +6,7 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.protocol.proto.AddRequest;
 import io.daybook.ledger.protocol.proto.AddResponse;
 import io.daybook.ledger.protocol.proto.AuthMessage;
@@ -25,6 +26,7 @@ import io.daybook.ledger.protocol.proto.StatusCode;
 import io.daybook.ledger.protocol.proto.WriteLacRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,7 +124,9 @@ final class ProtobufMessages {
             case BOOKIE_INFO -> {
                 return in.hasGetBookieInfoRequest()
                         ? new Request.BookieInfo(
-                                tag, in.getGetBookieInfoRequest().getRequested())
+                                tag,
+                                in.getGetBookieInfoRequest().getRequested(),
+                                in.getGetBookieInfoRequest().getStreamsList())
                         : null;
             }
             case LIST_ENTRIES -> {
@@ -277,7 +281,10 @@ final class ProtobufMessages {
                             tag,
                             combinedStatus(outer, m.getStatus()),
                             m.hasTotalDiskCapacity() ? m.getTotalDiskCapacity() : -1,
-                            m.hasFreeDiskSpace() ? m.getFreeDiskSpace() : -1);
+                            m.hasFreeDiskSpace() ? m.getFreeDiskSpace() : -1,
+                            m.hasEpochPeriodMillis()
+                                    ? new StreamEpochs(Duration.ofMillis(m.getEpochPeriodMillis()), m.getEpochsList())
+                                    : null);
                 }
             }
             case LIST_ENTRIES -> {
@@ -315,7 +322,9 @@ final class ProtobufMessages {
         var out = io.daybook.ledger.protocol.proto.Request.newBuilder()
                 .setHeader(header(request.tag(), request.operation(), true));
         if (request instanceof Request.BookieInfo m) {
-            return out.setGetBookieInfoRequest(GetBookieInfoRequest.newBuilder().setRequested(m.requested()))
+            return out.setGetBookieInfoRequest(GetBookieInfoRequest.newBuilder()
+                            .setRequested(m.requested())
+                            .addAllStreams(m.streams()))
                     .build();
         }
         if (request instanceof Request.ListEntries m) {
@@ -355,6 +364,10 @@ final class ProtobufMessages {
             }
             if (m.freeBytes() >= 0) {
                 info.setFreeDiskSpace(m.freeBytes());
+            }
+            if (m.epochs() != null) {
+                info.addAllEpochs(m.epochs().epochs())
+                        .setEpochPeriodMillis(m.epochs().period().toMillis());
             }
             return out.setGetBookieInfoResponse(info).build();
         }

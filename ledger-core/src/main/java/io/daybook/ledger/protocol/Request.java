@@ -1,6 +1,7 @@
 package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -249,10 +250,17 @@ public sealed interface Request {
         }
     }
 
-    /** Reads a bookie's disk usage. {@code requested} is a bit mask of {@link #TOTAL} and {@link #FREE}. */
-    record BookieInfo(Tag tag, long requested) implements Request {
+    /**
+     * Reads a bookie's disk usage, or the epochs of {@code streams}. {@code requested} is a bit mask of {@link #TOTAL} and
+     * {@link #FREE}.
+     */
+    record BookieInfo(Tag tag, long requested, List<Long> streams) implements Request {
         public static final long TOTAL = 1;
         public static final long FREE = 2;
+
+        public BookieInfo(Tag tag, long requested) {
+            this(tag, requested, List.of());
+        }
 
         @Override
         public Operation operation() {
@@ -261,7 +269,7 @@ public sealed interface Request {
 
         @Override
         public BookieInfo tagged(Tag tag) {
-            return new BookieInfo(tag, requested);
+            return new BookieInfo(tag, requested, streams);
         }
     }
 

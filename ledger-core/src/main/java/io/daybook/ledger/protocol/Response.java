@@ -1,5 +1,6 @@
 package io.daybook.ledger.protocol;
 
+import io.daybook.ledger.StreamEpochs;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -234,7 +235,16 @@ public sealed interface Response {
     }
 
     /** The response to {@link Request.BookieInfo}. A size of -1 omits that field. */
-    record BookieInfo(Tag tag, Status status, long totalBytes, long freeBytes) implements Response {
+    record BookieInfo(
+            Tag tag,
+            Status status,
+            long totalBytes,
+            long freeBytes,
+            @Nullable StreamEpochs epochs) implements Response {
+        public BookieInfo(Tag tag, Status status, long totalBytes, long freeBytes) {
+            this(tag, status, totalBytes, freeBytes, null);
+        }
+
         @Override
         public Operation operation() {
             return Operation.BOOKIE_INFO;

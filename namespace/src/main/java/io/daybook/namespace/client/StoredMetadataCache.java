@@ -2,6 +2,7 @@ package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.namespace.Namespace;
@@ -198,6 +199,13 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     @Override
     public boolean areEventsInterrupted() {
         return events.isInterrupted();
+    }
+
+    @Override
+    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams) {
+        return components
+                .ledgers()
+                .surveyEpochs(streams.stream().map(StreamId::value).toList());
     }
 
     @Override

@@ -224,6 +224,7 @@ class MisuseTest {
         }
         Map<Type, Supplier<Object>> values = Map.ofEntries(
                 Map.entry(long.class, () -> 0L),
+                Map.entry(Long.class, () -> 0L),
                 Map.entry(int.class, () -> 1),
                 Map.entry(OptionalLong.class, OptionalLong::empty),
                 Map.entry(Duration.class, () -> Duration.ofMillis(1)),

@@ -136,7 +136,7 @@ final class MemoryBookie implements SimBookie {
 
     private void serve(Loops loops, Loop control, EntryStore entries, DurableLog journal) {
         LedgerLookup lookup = plan.looksUpMetadata()
-                ? LedgerLookup.in(new LedgerMetadataStore(node.metaStore(), layout, node.entropy()), id)
+                ? LedgerLookup.in(new LedgerMetadataStore(node.metaStore(), layout, node.entropy()), id, node.clock())
                 : LedgerLookup.OFF;
         StockDeferredSync deferredSync = plan.deferredSync() ? new StockDeferredSync(journal) : null;
         RequestDispatcher dispatcher = new RequestDispatcher(

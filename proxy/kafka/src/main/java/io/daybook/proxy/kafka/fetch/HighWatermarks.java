@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>These rules need the current owner, which an {@link OwnerCheck} confirms for all streams together. If it cannot,
- * the bookies confirm the owner of an open segment, and the offset of any other stream is unknown.
+ * or if the metadata store is lost, an {@link EpochCheck} does. If that fails too, the bookies of an open segment confirm
+ * its owner, and the offset of any other stream is unknown.
  *
  * <p>Thread safety: thread-safe. The lanes are guarded by a lock, because the loops of all streams use them.
  */
@@ -80,6 +81,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     private final LatestOffsets latest;
     private final Map<StreamId, Watermark> watched = new ConcurrentHashMap<>();
     private final OwnerCheck owners;
+    private final EpochCheck epochs;
     private final HistoryPrefetcher history;
     private final ArrayDeque<CompletableFuture<?>> lanes =
             new ArrayDeque<>(Collections.nCopies(LANES, CompletableFuture.completedFuture(true)));
@@ -93,6 +95,7 @@ final class HighWatermarks implements MetadataCache.Listener {
         this.history = new HistoryPrefetcher(components.loop());
         this.components = components;
         this.metadata = components.namespace().cache();
+        this.epochs = new EpochCheck(metadata::surveyEpochs, components.loop());
         this.service = service;
         this.latest = latest;
     }
@@ -127,11 +130,14 @@ final class HighWatermarks implements MetadataCache.Listener {
         if (watermark == null || known == null || !LatestOffsets.hasEnded(known.info())) {
             return lookup;
         }
+        Supplier<Promise<Boolean>> confirmation = () -> !needsEnd && metadata.areEventsInterrupted()
+                ? watermark.loop.completed(true)
+                : watermark.confirmWithBookies(known);
         Duration wait = metadata.areEventsInterrupted() ? Duration.ZERO : IDLE_LOOKUP_TIMEOUT;
         return Async.withTimeout(watermark.loop, wait, "describing a stream", lookup)
                 .recoverWith(
                         TimeoutException.class,
-                        slow -> owners.check().thenCompose(confirmed -> {
+                        slow -> confirmation.get().thenCompose(confirmed -> {
                             boolean outage = metadata.areEventsInterrupted();
                             if (!watermark.isSettled(known)
                                     || watermark.tailWithOwnAppends(known.info())
@@ -142,10 +148,14 @@ final class HighWatermarks implements MetadataCache.Listener {
                                 return CompletableFuture.completedFuture(derive.apply(known.info()));
                             }
                             if (outage) {
-                                throw new KafkaStorageException("its end cannot be confirmed without ZooKeeper");
+                                throw unconfirmed();
                             }
                             return lookup;
                         }));
+    }
+
+    private static KafkaStorageException unconfirmed() {
+        return new KafkaStorageException("its end cannot be confirmed without ZooKeeper");
     }
 
     /** Keeps the offsets of a new partition known, because running groups may first ask for them during an outage. */
@@ -182,6 +192,8 @@ final class HighWatermarks implements MetadataCache.Listener {
         private final AtomicInteger users = new AtomicInteger();
         private final AtomicLong changes = new AtomicLong();
         private volatile @Nullable Description last;
+        // A description after which the bookies have seen a new writer.
+        private volatile @Nullable Description superseded;
         private volatile boolean recheckOverdue;
         // An owner appears in the metadata before it has recovered its predecessor's records. A barrier waits for that.
         private long recoveredEpoch = -1;
@@ -220,18 +232,67 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         private boolean knowsOwner(boolean ownersConfirmed) {
-            return ownersConfirmed && (!owners.isIsolated() || isIdle());
-        }
-
-        private boolean isIdle() {
-            Description known = last;
-            return known != null && known.changes() == changes.get() && LatestOffsets.hasEnded(known.info());
+            // The other proxies know nothing of direct writers, and may have lost the metadata store too.
+            return ownersConfirmed && !metadata.areEventsInterrupted();
         }
 
         private Promise<Long> confirmOwnerAndResolve() {
-            return isIdle()
-                    ? loop.adopt(owners.confirm()).thenCompose(confirmed -> resolve(TRANSITION_CHECKS_MAX))
-                    : loop.<StreamInfo>adopt(describe()).thenCompose(info -> askOwner(info, TRANSITION_CHECKS_MAX));
+            Description known = last;
+            // A direct writer can continue in a new segment of the same epoch.
+            if (known == null
+                    || known.changes() != changes.get()
+                    || (known.conclusive() && !LatestOffsets.hasEnded(known.info()))) {
+                return describeAndResolve();
+            }
+            return confirmWithBookies(known).thenCompose(confirmed -> {
+                if (confirmed) {
+                    return resolve(TRANSITION_CHECKS_MAX);
+                }
+                if (known.equals(superseded) || !LatestOffsets.hasEnded(known.info())) {
+                    return describeAndResolve();
+                }
+                if (metadata.areEventsInterrupted()) {
+                    // The caller retries, and the bookies may return before the metadata store.
+                    throw unconfirmed();
+                }
+                return loop.adopt(owners.confirm()).thenCompose(flushed -> resolve(TRANSITION_CHECKS_MAX));
+            });
+        }
+
+        private Promise<Long> describeAndResolve() {
+            return loop.<StreamInfo>adopt(describe()).thenCompose(info -> askOwner(info, TRANSITION_CHECKS_MAX));
+        }
+
+        /** Finds out, without waiting for the metadata store, whether a description accounts for all writers. */
+        private Promise<Boolean> confirmWithBookies(Description known) {
+            if (known.equals(superseded)) {
+                return loop.completed(false);
+            }
+            StreamInfo info = known.info();
+            boolean idle = LatestOffsets.hasEnded(info);
+            if (idle && owners.isOnlyThisCutOff()) {
+                // The bookies would not report a deletion, and other proxies can serve the consumers.
+                return loop.completed(false);
+            }
+            // The first segment of an owner that cannot be asked is a change too.
+            boolean mayStart = idle
+                    && (known.conclusive() || isConclusive(info))
+                    && !info.sealed()
+                    && info.owner() != null
+                    && !isSelf(info.owner());
+            EpochCheck.Query query = new EpochCheck.Query(
+                    stream.id(),
+                    mayStart ? info.epoch() : info.epoch() + 1,
+                    info.config().replication().ackQuorum(),
+                    owners.unwatchedSince(known.nanos(), known.gaps()));
+            return loop.<EpochCheck.Result>adopt(epochs.check(query)).thenCompose(result -> {
+                if (result == EpochCheck.Result.SUPERSEDED) {
+                    superseded = known;
+                }
+                return result == EpochCheck.Result.INCOMPLETE && (idle || !owners.isIsolated())
+                        ? loop.<Boolean>adopt(owners.check())
+                        : loop.completed(result == EpochCheck.Result.UNCHANGED);
+            });
         }
 
         private OptionalLong knownOffset() {

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,6 +30,12 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
+    /** The largest session timeout, within which a silent connection to the metadata store is noticed. */
+    private static final Duration NOTIFICATION_DELAY_MAX = Duration.ofMinutes(5);
+
+    /** A time at which notifications seemed to arrive, and the number of gaps until then. */
+    private record Watched(long nanos, long gaps) {}
+
     private final OwnedStreams owned;
     private final MetadataCache metadata;
     private final Loop loop;
@@ -37,6 +44,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private final PeriodicTask retries;
     private final AtomicLong gaps = new AtomicLong();
     private volatile long gapsAtFlush;
+    private volatile @Nullable Watched lastWatched;
     // The responses of the other proxies before a flush.
     private volatile List<PingResult> flushed = List.of();
     private volatile boolean failing;
@@ -53,9 +61,26 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
         this.loop = components.loop();
         this.pings = new SharedRequest<>(owned::pingOthers, loop);
         this.flushes = new SharedRequest<>(this::flush, loop);
-        this.retries = new PeriodicTask(
-                loop, "the check for new owners", RETRY_INTERVAL, () -> failing ? attempt() : loop.completed(true));
+        this.retries = new PeriodicTask(loop, "the check for new owners", RETRY_INTERVAL, this::onInterval);
         retries.start(RETRY_INTERVAL);
+    }
+
+    private Promise<Boolean> onInterval() {
+        if (failing) {
+            return attempt();
+        }
+        if (metadata.reportsAllChanges() && !metadata.areEventsInterrupted()) {
+            lastWatched = new Watched(loop.clock().nanos(), gaps.get());
+        }
+        return loop.completed(true);
+    }
+
+    /** Returns the time from which changes may be unreported, for metadata that was read at that time and number of {@link #gaps}. */
+    long unwatchedSince(long readNanos, long gapsAtRead) {
+        Watched watched = lastWatched;
+        return watched == null || watched.gaps() != gapsAtRead
+                ? readNanos
+                : readNanos + Math.max(0, watched.nanos() - NOTIFICATION_DELAY_MAX.toNanos() - readNanos);
     }
 
     /** Finds out quickly whether all acquisitions before this call are confirmed to be reported. Never fails. */
@@ -69,6 +94,11 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     /** Returns whether neither the metadata store nor another proxy could report that a new proxy has started. */
     boolean isIsolated() {
         return isAlone() && metadata.areEventsInterrupted();
+    }
+
+    /** Returns whether this proxy has lost the metadata store, and another has used it since. */
+    boolean isOnlyThisCutOff() {
+        return othersAdvance && metadata.areEventsInterrupted();
     }
 
     private boolean isAlone() {

@@ -34,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fetches from a proxy that loses ZooKeeper, or a partition. */
 @Tag("kafka")
@@ -41,6 +43,7 @@ class FetchOutageTest {
     private final MetadataUri uri = SharedCluster.uri();
     private final SilentRelay relay = SilentRelay.to(uri.servers().get(0));
     private final MetadataUri relayed = new MetadataUri(List.of(relay.address()), uri.tree(), uri.root());
+    private final SilentRelay peerRelay = SilentRelay.to(uri.servers().get(0));
     private final KafkaProxies proxies = new KafkaProxies();
     private final ProxyProcess proxy = proxies.start(KafkaProxies.CONFIG, relayed);
     private final WireClient consumer = new WireClient(proxy);
@@ -61,6 +64,7 @@ class FetchOutageTest {
     @AfterEach
     void close() throws IOException {
         try (relay;
+                peerRelay;
                 proxies;
                 direct;
                 consumer;
@@ -70,6 +74,8 @@ class FetchOutageTest {
     }
 
     private void endOutage() throws IOException {
+        peerRelay.dropResponses(false);
+        peerRelay.disconnect();
         relay.dropResponses(false);
         relay.disconnect();
     }
@@ -184,6 +190,76 @@ class FetchOutageTest {
                 .isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"acquires another stream", "stops"})
+    void keepsTheEndOfAnIdlePartitionIfAPeer(String action) throws IOException {
+        writeDirectly();
+        ProxyProcess peer = startPeer(new MetadataUri(List.of(peerRelay.address()), uri.tree(), uri.root()));
+        // The wait lets both proxies notice each other.
+        assertThat(consumer.fetch(fetchOf("idle", 1).setMaxWaitMs(500))).hasSize(1);
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isOne();
+        relay.dropResponses(true);
+        if (action.equals("stops")) {
+            proxies.stop(peer);
+        } else {
+            direct.create("other").join();
+            Awaiting.real(new ProxyCalls().take(peer.url(), "other", true));
+            peerRelay.dropResponses(true);
+        }
+
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isOne();
+        awaitNoticedOutage();
+        assertThat(producer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .offset())
+                .isOne();
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"direct writer", "proxy"})
+    void reportsNoOldEndAfterTheAppendOfAnUnknown(String writer) throws IOException {
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
+        relay.dropResponses(true);
+        awaitNoticedOutage();
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
+        if (writer.equals("proxy")) {
+            ProxyProcess unknown = proxies.start(KafkaProxies.CONFIG, uri);
+            Awaiting.real(new ProxyCalls().take(unknown.url(), "idle", true));
+            try (WireClient client = new WireClient(unknown)) {
+                client.produce("idle", 1);
+            }
+        } else {
+            writeDirectly();
+        }
+
+        assertThat(producer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .errorCode())
+                .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isEqualTo(-1);
+        endOutage();
+        Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
+    }
+
+    @Test
+    void reportsNoOldEndAfterADirectWriterHasRolled() throws IOException {
+        startPeer(relayed);
+        StreamWriter writer = direct.openWriter("idle").join();
+        writer.append(LogRecord.of("value")).join();
+        Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
+        relay.dropResponses(true);
+        writer.roll().join();
+        writer.append(LogRecord.of("value")).join();
+        awaitNoticedOutage();
+
+        assertThat(consumer.fetch("idle", 1).highWatermark()).isEqualTo(-1);
+    }
+
+    /** A search in a closed segment needs ZooKeeper, and fails once the proxy has noticed its loss. */
+    private void awaitNoticedOutage() throws IOException {
+        relay.disconnect();
+        assertThat(producer.listOffset("idle", 0).errorCode()).isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+    }
+
     /** kafkajs needs the offsets of all its partitions before it continues after a rebalance. */
     @Test
     void knowsTheOffsetsOfAPartitionThatWasJustAdded() throws Exception {
@@ -254,6 +330,7 @@ class FetchOutageTest {
         assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
         relay.dropResponses(true);
 
+        relay.disconnect();
         Awaiting.until("the consumer is redirected", () -> {
             String other = direct.create(KafkaProxies.uniqueName()).join().name();
             Awaiting.real(new ProxyCalls().take(peer.url(), other, true));

@@ -1,0 +1,107 @@
+package io.daybook.ledger.session;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.StreamEpochs;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.protocol.Request;
+import io.daybook.ledger.protocol.Response;
+import io.daybook.ledger.protocol.Tag;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects the {@link StreamEpochs} of the bookies that were last known to be registered.
+ *
+ * <p>Thread safety: confined to the loop.
+ */
+public final class EpochSurvey {
+    private static final Logger LOG = LoggerFactory.getLogger(EpochSurvey.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    /** How long the other bookies are awaited once most have responded. */
+    private static final Duration MINORITY_TIMEOUT = Duration.ofMillis(50);
+
+    private final ClientLoop clientLoop;
+    private final List<Long> streams;
+    private final Promise<StreamEpochs.Survey> result;
+    private final Set<BookieId> bookies = new TreeSet<>();
+    private final Set<BookieId> awaited = new TreeSet<>();
+    private final Set<BookieId> overdue;
+    private final List<StreamEpochs> reports = new ArrayList<>();
+    private int responded;
+
+    /** @param overdue the bookies that still owe a response to an earlier survey, and are not asked. The surveys maintain it. */
+    public EpochSurvey(
+            ClientLoop clientLoop, List<Long> streams, Set<BookieId> overdue, Promise<StreamEpochs.Survey> result) {
+        this.clientLoop = clientLoop;
+        this.streams = streams;
+        this.overdue = overdue;
+        this.result = result;
+    }
+
+    /** Sends the requests. The result does not fail. */
+    public void start() {
+        Membership registered = clientLoop.membership();
+        bookies.addAll(registered.writable().keySet());
+        bookies.addAll(registered.readOnly().keySet());
+        finishAfter(TIMEOUT);
+        awaited.addAll(bookies);
+        awaited.removeAll(overdue);
+        List.copyOf(awaited).forEach(this::ask);
+        finishIfComplete();
+    }
+
+    /** The request has the usual timeout, because one that times out can close its connection. */
+    private void ask(BookieId bookie) {
+        clientLoop
+                .bookies()
+                .call(
+                        bookie,
+                        new Request.BookieInfo(Tag.V2, 0, streams),
+                        Response.BookieInfo.class,
+                        clientLoop.config().readTimeout())
+                .whenComplete((response, failure) -> {
+                    awaited.remove(bookie);
+                    overdue.remove(bookie);
+                })
+                .onComplete(this::onResponse, failure -> {
+                    LOG.debug("bookie {} is unreachable: {}", bookie, failure.getMessage());
+
+                    finishIfComplete();
+                });
+    }
+
+    private void onResponse(Response.BookieInfo response) {
+        StreamEpochs report = response.epochs();
+        if (report != null && report.epochs().size() == streams.size()) {
+            reports.add(report);
+        }
+        if (++responded == bookies.size() / 2 + 1) {
+            finishAfter(MINORITY_TIMEOUT);
+        }
+        finishIfComplete();
+    }
+
+    private void finishIfComplete() {
+        if (awaited.isEmpty()) {
+            finish();
+        }
+    }
+
+    private void finishAfter(Duration timeout) {
+        Loop.Timer timer = result.loop().schedule(timeout.toNanos(), this::finish);
+        result.thenRun(timer::cancel);
+    }
+
+    private void finish() {
+        overdue.addAll(awaited);
+        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports));
+    }
+}

@@ -1,0 +1,112 @@
+package io.daybook.proxy.kafka.fetch;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.ledger.StreamEpochs;
+import io.daybook.stream.StreamId;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Asks the bookies whether a stream has had a new writer since it was described. This needs neither the metadata store nor
+ * other proxies, because an ack quorum of bookies has seen the epoch of every acknowledged record. Concurrent callers
+ * share their requests.
+ *
+ * <p>Thread safety: thread-safe. The state is changed on the main loop.
+ */
+final class EpochCheck {
+    enum Result {
+        /** No later writer has acknowledged a record. */
+        UNCHANGED,
+        /** A later writer has started a segment. */
+        SUPERSEDED,
+        /** No bookie has reported a later writer, but an ack quorum has restarted, is silent or keeps no epochs. */
+        INCOMPLETE,
+        /** No bookie has responded. */
+        UNREACHABLE
+    }
+
+    /**
+     * One check.
+     *
+     * @param newEpoch the lowest epoch that the caller does not expect a ledger to have
+     * @param sinceNanos the time from which the caller may have missed changes
+     */
+    record Query(StreamId stream, long newEpoch, int ackQuorum, long sinceNanos) {}
+
+    private record Waiter(Query query, Promise<Result> result) {}
+
+    private final Function<List<StreamId>, CompletableFuture<StreamEpochs.Survey>> bookies;
+    private final Loop loop;
+    private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
+    private boolean running;
+
+    EpochCheck(Function<List<StreamId>, CompletableFuture<StreamEpochs.Survey>> bookies, Loop loop) {
+        this.bookies = bookies;
+        this.loop = loop;
+    }
+
+    /** Completes on the main loop, with the result of a request that starts after this call. */
+    Promise<Result> check(Query query) {
+        return Async.on(loop, () -> {
+            Promise<Result> result = loop.promise();
+            waiting.add(new Waiter(query, result));
+            if (!running) {
+                running = true;
+                loop.execute(this::sendWaiting);
+            }
+            return result;
+        });
+    }
+
+    private void sendWaiting() {
+        List<Promise<?>> surveys = new ArrayList<>();
+        while (!waiting.isEmpty()) {
+            surveys.add(survey(Stream.generate(waiting::remove)
+                    .limit(Math.min(waiting.size(), StreamEpochs.STREAMS_MAX))
+                    .toList()));
+        }
+        running = !surveys.isEmpty();
+        if (running) {
+            Futures.whenDone(
+                    CompletableFuture.allOf(surveys.toArray(CompletableFuture<?>[]::new)),
+                    loop,
+                    (done, reported) -> loop.execute(this::sendWaiting));
+        }
+    }
+
+    private Promise<?> survey(List<Waiter> waiters) {
+        List<StreamId> streams =
+                waiters.stream().map(waiter -> waiter.query().stream()).toList();
+        Promise<StreamEpochs.Survey> survey = Async.on(loop, () -> loop.adopt(bookies.apply(streams)));
+        survey.onComplete(
+                responses -> {
+                    for (int i = 0; i < waiters.size(); i++) {
+                        waiters.get(i).result().complete(decide(waiters.get(i).query(), responses, i));
+                    }
+                },
+                failure -> waiters.forEach(waiter -> waiter.result().completeExceptionally(failure)));
+        return survey;
+    }
+
+    private Result decide(Query query, StreamEpochs.Survey survey, int index) {
+        if (survey.responded() == 0 && survey.bookies() > 0) {
+            return Result.UNREACHABLE;
+        }
+        if (survey.reports().stream().anyMatch(report -> report.epochs().get(index) >= query.newEpoch())) {
+            return Result.SUPERSEDED;
+        }
+        Duration missed = Duration.ofNanos(loop.clock().nanos() - query.sinceNanos());
+        long complete = survey.reports().stream()
+                .filter(report -> report.period().compareTo(missed) > 0)
+                .count();
+        return complete > 0 && survey.bookies() - complete < query.ackQuorum() ? Result.UNCHANGED : Result.INCOMPLETE;
+    }
+}

@@ -1,0 +1,67 @@
+package io.daybook.proxy.kafka.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.ledger.StreamEpochs;
+import io.daybook.proxy.kafka.fetch.EpochCheck.Result;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.StreamId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class EpochCheckTest {
+    private static final Duration MISSED = Duration.ofMinutes(1);
+    private static final Duration LONGER = Duration.ofMinutes(2);
+    private static final StreamEpochs SAME = new StreamEpochs(LONGER, List.of(4L));
+    private static final StreamEpochs RESTARTED = new StreamEpochs(Duration.ofSeconds(1), List.of(StreamEpochs.NONE));
+
+    private final SimWorld world = new SimWorld(1);
+    private final Loop loop = world.node("proxy").loop("main");
+
+    @Test
+    void confirmsAnOwnerOnlyIfNoAckQuorumCouldHideANewOne() {
+        assertThat(result(2, SAME, SAME)).isEqualTo(Result.UNCHANGED);
+        assertThat(result(3, SAME, SAME, RESTARTED)).isEqualTo(Result.UNCHANGED);
+        assertThat(result(2, SAME, RESTARTED)).isEqualTo(Result.INCOMPLETE);
+        assertThat(result(3)).isEqualTo(Result.INCOMPLETE);
+        assertThat(result(0)).isEqualTo(Result.UNREACHABLE);
+        assertThat(result(3, SAME, SAME, new StreamEpochs(Duration.ZERO, List.of(5L))))
+                .isEqualTo(Result.SUPERSEDED);
+    }
+
+    @Test
+    void combinesConcurrentChecksIntoRequestsOfLimitedSize() {
+        List<Integer> sizes = new ArrayList<>();
+        EpochCheck check = new EpochCheck(
+                streams -> {
+                    sizes.add(streams.size());
+                    StreamEpochs report = new StreamEpochs(
+                            LONGER, streams.stream().map(id -> id.value() % 7).toList());
+                    return CompletableFuture.completedFuture(new StreamEpochs.Survey(1, 1, List.of(report)));
+                },
+                loop);
+        List<CompletableFuture<Result>> results = new ArrayList<>();
+        loop.execute(() -> LongStream.rangeClosed(1, 2_500).forEach(id -> results.add(check.check(query(id)))));
+        world.runUntilIdle();
+
+        assertThat(sizes).containsExactly(1_000, 1_000, 500);
+        for (int id = 1; id <= 2_500; id++) {
+            assertThat(results.get(id - 1)).isCompletedWithValue(id % 7 >= 5 ? Result.SUPERSEDED : Result.UNCHANGED);
+        }
+    }
+
+    /** Checks a stream in epoch 4, with three bookies. */
+    private Result result(int responded, StreamEpochs... reports) {
+        StreamEpochs.Survey survey = new StreamEpochs.Survey(3, responded, List.of(reports));
+        return world.await(new EpochCheck(streams -> CompletableFuture.completedFuture(survey), loop).check(query(1)));
+    }
+
+    private EpochCheck.Query query(long stream) {
+        return new EpochCheck.Query(new StreamId(stream), 5, 2, loop.clock().nanos() - MISSED.toNanos());
+    }
+}
