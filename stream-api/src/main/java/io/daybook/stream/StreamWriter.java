@@ -150,8 +150,8 @@ public interface StreamWriter {
     /**
      * Closes the current segment and starts a new one.
      *
-     * @return a future that completes when appends go to the new segment. It fails with {@code Unsupported} through a
-     *     proxy.
+     * @return a future that completes when appends go to the new segment, or up to 30 s later if the metadata store is
+     *     slow to record that. It fails with {@code Unsupported} through a proxy.
      */
     CompletableFuture<Void> roll();
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.service.Appended;
@@ -21,6 +22,7 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
@@ -36,11 +38,13 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A writer outlasts outages in which no other could replace it. Three bookies, default timeouts, simulated time. */
+@Tag("process")
 class WriterOutageTest {
     private static final Duration BEYOND_TIMEOUT = Duration.ofSeconds(160);
     private static final Duration RECONNECT = Duration.ofSeconds(10);
@@ -78,15 +82,21 @@ class WriterOutageTest {
         assertThat(within(RECONNECT, append).firstOffset()).isOne();
     }
 
-    @Test
-    void continuesIfTheOutageBeginsAtAnyStepOfARoll() {
+    @ParameterizedTest(name = "explicit: {0}")
+    @ValueSource(booleans = {false, true})
+    void continuesIfTheOutageBeginsAtAnyStepOfARoll(boolean explicit) {
         cluster.proxies().forEach(each -> each.node().kill());
         StreamWriter writer = open(WriterOptions.DEFAULT);
         for (int step = 0; step < 40; step++) {
             // Another digest requires a roll for which no segment is prepared.
             DigestType digest = step % 2 == 0 ? DigestType.CRC32 : DigestType.CRC32C;
-            world.await(client.configure(
-                    "s", config -> config.toBuilder().digestType(digest).build()));
+            CompletableFuture<?> requested = explicit
+                    ? writer.roll()
+                    : client.configure(
+                            "s", config -> config.toBuilder().digestType(digest).build());
+            if (!explicit) {
+                world.await(requested);
+            }
             world.runFor(Duration.ofMillis(step));
             world.metadata().outage(true);
             world.runFor(Duration.ofMillis(200));
@@ -95,6 +105,7 @@ class WriterOutageTest {
 
             world.metadata().outage(false);
             world.runFor(RECONNECT);
+            world.await(requested);
             world.await(writer.append(RECORD));
         }
         assertThat(world.await(client.describe("s")).segments()).hasSize(41);
@@ -281,6 +292,27 @@ class WriterOutageTest {
         assertThatThrownBy(() -> world.await(proxy.streams().takeOver(target, stream.epoch())))
                 .isInstanceOf(StreamException.Unavailable.class);
         within(RECONNECT, appendAtProxy(1));
+    }
+
+    @Test
+    void isReportedByTheBookiesThatRespondWithoutTheMetadataStore() {
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        List<StreamId> streams = List.of(writer.stream(), new StreamId(1));
+        world.runFor(Duration.ofSeconds(1));
+        world.metadata().outage(true);
+        world.runFor(Duration.ofMinutes(1));
+        cluster.bookies().subList(0, 2).forEach(bookie -> bookie.node().pause(Duration.ofSeconds(2)));
+
+        // Only the first survey waits for the silent bookies.
+        for (Duration limit : List.of(Duration.ofSeconds(2), Duration.ofMillis(40))) {
+            StreamEpochs.Survey survey = within(limit, client.cache().surveyEpochs(streams));
+            assertThat(survey.bookies()).isEqualTo(3);
+            assertThat(survey.reports())
+                    .map(StreamEpochs::epochs)
+                    .containsExactly(List.of(writer.epoch(), StreamEpochs.NONE));
+        }
+        world.runFor(RECONNECT);
+        assertThat(world.await(client.cache().surveyEpochs(streams)).reports()).hasSize(3);
     }
 
     private StreamWriter open(WriterOptions options) {

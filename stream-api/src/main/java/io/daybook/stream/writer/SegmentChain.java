@@ -46,9 +46,8 @@ import org.slf4j.LoggerFactory;
  * EMPTY      wait      none; the first batch opens a segment                   OPENING, RELEASING
  * OPENING    wait      creating a ledger and adding it to the metadata         WRITING
  * WRITING    are sent  none, or a background metadata update (metadataBusy)    ENDING, REPAIRING
- * ENDING     wait      writing the segment's end marker                        WRITING, SWITCHING,
- *                                                                              RELEASING, REPAIRING
- * SWITCHING  wait      closing the old ledger, adding the new to the metadata  WRITING
+ * ENDING     wait      writing the segment's end marker                        WRITING, RELEASING,
+ *                                                                              REPAIRING
  * REPAIRING  wait      recovering the failed ledger to learn which batches it  WRITING; if it has the end
  *                      has, then opening a new segment for the others          marker, those of ENDING
  * RELEASING  wait      closing the last ledger and releasing the stream        ENDED
@@ -59,8 +58,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A roll needs a successor segment. The successor is first prepared, which lists it in the metadata.
  * The roll then delays appends by only one round trip, for the end marker, and the old ledger is closed and the
- * metadata updated in the background, so a metadata outage stops no append. Only an explicit {@link #roll} without a
- * prepared successor makes appends wait for the metadata update (SWITCHING), so that its caller sees the new segment.
+ * metadata updated in the background, so a metadata outage stops no append.
  *
  * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
  * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
@@ -117,6 +115,9 @@ final class SegmentChain implements OwnerLease.Listener {
     private boolean metadataBusy;
     // The pending results of explicit roll() calls.
     private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
+    // Whether the successor was prepared for those calls. They then wait until the metadata shows the roll.
+    private boolean preparedOnRequest;
+    private final ArrayDeque<Promise<Void>> unrecordedRolls = new ArrayDeque<>(0);
     private long rollPausedUntil;
     private Loop.@Nullable Timer rollTimer;
     private Loop.@Nullable Timer closeTimer;
@@ -177,7 +178,6 @@ final class SegmentChain implements OwnerLease.Listener {
         OPENING,
         WRITING,
         ENDING,
-        SWITCHING,
         REPAIRING,
         RELEASING,
         ENDED
@@ -254,6 +254,10 @@ final class SegmentChain implements OwnerLease.Listener {
         } else {
             rolls.add(rolled);
             Loop.Timer timeout = loop.schedule(ROLL_TIMEOUT.toNanos(), () -> {
+                if (unrecordedRolls.remove(rolled)) {
+                    rolled.complete(null);
+                    return;
+                }
                 rolls.remove(rolled);
                 rolled.completeExceptionally(new StreamException.Unavailable(
                         Outcome.UNKNOWN,
@@ -330,12 +334,21 @@ final class SegmentChain implements OwnerLease.Listener {
                 requireRollIfOutdated(segment)
                         ? 0
                         : segment.nanosToNextAge(loop.clock().nanos()));
-        for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
-            // The new segment satisfies all pending roll() calls, even if a repair created it.
-            rolled.complete(null);
+        if (preparedOnRequest && metadataBusy) {
+            unrecordedRolls.addAll(rolls);
+            rolls.clear();
         }
+        preparedOnRequest = false;
+        // The new segment satisfies all pending roll() calls, even if a repair created it.
+        completeAll(rolls);
         onCapacity.run();
         closeIfIdle();
+    }
+
+    private static void completeAll(ArrayDeque<Promise<Void>> calls) {
+        for (Promise<Void> call = calls.poll(); call != null; call = calls.poll()) {
+            call.complete(null);
+        }
     }
 
     /** Must be called while no batch is in flight, because all requests fail as not applied. */
@@ -497,19 +510,15 @@ final class SegmentChain implements OwnerLease.Listener {
         Successor ready = successor;
         boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
         if (forced || segment.isFull(now)) {
-            if (!paused && ready == null && rolls.isEmpty()) {
-                awaitSuccessor(ledgers.prepare());
-            } else if (!paused && (forced || env.rollBudget().tryAcquire())) {
-                if (ready != null) {
-                    rollIfUsable(segment, ready);
-                } else {
-                    awaitSuccessor(ledgers.create());
-                }
+            if (!paused && ready == null) {
+                prepareSuccessor();
+            } else if (!paused && ready != null && (forced || env.rollBudget().tryAcquire())) {
+                rollIfUsable(segment, ready);
             } else {
                 considerRollIn(ROLL_RETRY_NANOS);
             }
         } else if (ready == null && !paused && segment.isHalfFull(now)) {
-            awaitSuccessor(ledgers.prepare());
+            prepareSuccessor();
         }
     }
 
@@ -572,26 +581,18 @@ final class SegmentChain implements OwnerLease.Listener {
         });
     }
 
-    /** Waits in the background for a successor that is being created. Appends continue in the current segment. */
-    private void awaitSuccessor(Promise<Successor> creation) {
+    /** Prepares a successor in the background. Appends continue in the current segment. */
+    private void prepareSuccessor() {
+        preparedOnRequest = !rolls.isEmpty();
         metadataBusy = true;
-        Futures.whenDone(creation, loop, (created, failure) -> {
+        Futures.whenDone(ledgers.prepare(), loop, (created, failure) -> {
             if (created == null) {
                 // Keep writing to the current segment, and try again later.
                 rollPausedUntil = loop.clock().nanos() + ROLL_RETRY_NANOS;
             } else if (hasEnded()) {
                 created.ledger().abandon();
-            } else if (created.listed()) {
-                successor = created;
-            } else if (state != State.WRITING || closing || !segment().writable()) {
-                ledgers.discard(created.ledger());
             } else {
-                // An unlisted successor is created only for an explicit roll, so roll now.
                 successor = created;
-                metadataBusy = false;
-                SegmentWriter old = segment();
-                sendEnd(old, null, () -> updateMetadataThenSwitch(created, old));
-                return;
             }
             onMetadataIdle();
         });
@@ -599,6 +600,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /** Continues the steps that were waiting for the background metadata task. */
     private void onMetadataIdle() {
+        completeAll(unrecordedRolls);
         metadataBusy = false;
         SegmentWriter failed = awaitingReplacement;
         if (hasEnded()) {
@@ -645,16 +647,6 @@ final class SegmentChain implements OwnerLease.Listener {
                 old,
                 end -> env.mutations().completeRoll(end, listed.seq(), old.committed(), env.nowMillis()),
                 this::onMetadataIdle);
-    }
-
-    private void updateMetadataThenSwitch(Successor unlisted, SegmentWriter old) {
-        state = State.SWITCHING;
-        closeAndUpdateMetadata(
-                old,
-                end -> env.mutations()
-                        .replaceSegment(
-                                end, unlisted.seq(), unlisted.ledger().ledger(), old.committed(), env.nowMillis()),
-                () -> switchTo(unlisted));
     }
 
     /**
@@ -770,7 +762,6 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         batchesToResend = rest;
         afterEndMarker = null;
-        dropUnlistedSuccessor();
         if (metadataBusy) {
             awaitingReplacement = failed;
         } else {
@@ -787,13 +778,6 @@ final class SegmentChain implements OwnerLease.Listener {
             switchThenUpdateMetadata(listed, failed);
         } else {
             open(failed);
-        }
-    }
-
-    private void dropUnlistedSuccessor() {
-        if (successor != null && !successor.listed()) {
-            ledgers.discard(successor.ledger());
-            successor = null;
         }
     }
 
@@ -1000,7 +984,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         state = State.ENDED;
         stop();
-        dropUnlistedSuccessor();
+        completeAll(unrecordedRolls);
         if (successor != null) {
             successor.ledger().abandon();
         }

@@ -18,6 +18,7 @@ import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Password;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -44,8 +45,8 @@ import org.slf4j.LoggerFactory;
 public final class SegmentLedgers {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentLedgers.class);
     // The keys of a ledger's custom metadata.
-    private static final String STREAM = "daybook.stream";
-    private static final String EPOCH = "daybook.epoch";
+    private static final String STREAM = StreamEpochs.STREAM_KEY;
+    private static final String EPOCH = StreamEpochs.EPOCH_KEY;
     private static final long OPEN_BACKOFF_NANOS_MIN = 50_000_000;
     private static final long OPEN_BACKOFF_NANOS_MAX = 2_000_000_000;
     private static final long CLOSE_RETRY_NANOS = 200_000_000;
@@ -67,13 +68,8 @@ public final class SegmentLedgers {
      * A new segment that the writer can continue in.
      *
      * @param config the stream's configuration when the ledger was created
-     * @param listed whether the stream's metadata already lists the segment
      */
-    record Successor(long seq, LedgerWriter ledger, StreamConfig config, boolean listed) {
-        Successor asListed() {
-            return new Successor(seq, ledger, config, true);
-        }
-    }
+    record Successor(long seq, LedgerWriter ledger, StreamConfig config) {}
 
     /**
      * Creates a ledger and adds it to the stream's metadata as the open segment, replacing {@code old} if that is not
@@ -124,7 +120,7 @@ public final class SegmentLedgers {
                     discard(created.ledger());
                     openLater(old, from, deadline, backoffNanos, opened, updateFailure);
                 } else {
-                    opened.complete(created.asListed());
+                    opened.complete(created);
                 }
             });
         });
@@ -165,7 +161,7 @@ public final class SegmentLedgers {
                     prepared.completeExceptionally(
                             updateFailure == null ? new IllegalStateException("no response") : updateFailure);
                 } else {
-                    prepared.complete(created.asListed());
+                    prepared.complete(created);
                 }
             });
         });
@@ -176,7 +172,7 @@ public final class SegmentLedgers {
      * Creates a ledger for the next segment, without adding it to the stream's metadata. The ledger's custom metadata
      * allows a stream to be reconstructed from its ledgers. Does not retry.
      */
-    Promise<Successor> create() {
+    private Promise<Successor> create() {
         long seq = updates.metadata().nextSeq();
         StreamConfig config = env.config();
         LedgerOptions ledgerOptions = options(
@@ -194,7 +190,7 @@ public final class SegmentLedgers {
                 discard(ledger);
                 created.completeExceptionally(writerEnded());
             } else {
-                created.complete(new Successor(seq, ledger, config, false));
+                created.complete(new Successor(seq, ledger, config));
             }
         });
         return created;
@@ -332,7 +328,7 @@ public final class SegmentLedgers {
      * updates, because an update that would list the ledger may still be in flight, or may have succeeded although its
      * response was lost.
      */
-    void discard(LedgerWriter ledger) {
+    private void discard(LedgerWriter ledger) {
         ledger.abandon();
         LedgerId id = ledger.ledger();
         Futures.whenDone(updates.read(), loop, (streamMetadata, failure) -> {
