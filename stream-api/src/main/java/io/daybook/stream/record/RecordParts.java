@@ -37,6 +37,9 @@ public final class RecordParts extends AbstractList<LogRecord> implements Immuta
     public record Standing(boolean oldest, boolean keepsNumbers) {
         /** Nothing is known. */
         public static final Standing NONE = new Standing(false, false);
+
+        /** The producer gets no response, and therefore repeats nothing. */
+        public static final Standing NEVER_RETRIED = new Standing(true, false);
     }
 
     /**

@@ -153,6 +153,9 @@ public final class Messages {
      * @throws StreamException.Invalid if the request has pre-encoded records that a reader could not decode
      */
     public static List<LogRecord> records(AppendRequest request) {
+        if (request.hasKafkaBatch()) {
+            throw new StreamException.Invalid("kafka_batch is only for the ordered sessions of proxies; omit it");
+        }
         if (!request.hasGroup()) {
             return records(request.getRecordsList(), request.hasEncoded() ? request.getEncoded() : null);
         }

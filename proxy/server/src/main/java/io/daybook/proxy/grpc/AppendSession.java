@@ -1,6 +1,7 @@
 package io.daybook.proxy.grpc;
 
 import io.daybook.proxy.owned.Appends;
+import io.daybook.proxy.peer.ForwardedBatches;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.service.Action;
@@ -63,6 +64,9 @@ final class AppendSession implements StreamObserver<AppendRequest> {
         call.onEnd(appends::close);
         return request -> {
             checkSameStream(request);
+            if (request.hasKafkaBatch() && caller.mayBeProxy()) {
+                return ForwardedBatches.append(request, appends).thenApply(Messages::of);
+            }
             return appends.append(Messages.records(request), Messages.options(request))
                     .thenApply(Messages::of);
         };

@@ -177,8 +177,10 @@ final class OrderedAppends implements Appends {
                 next.response.completeExceptionally(earlierAppendFailed());
             } else if (stopped || before != null && (serial || !next.mayPipelineBehind(before))) {
                 return;
-            } else if (owner != null && next.records instanceof RecordParts records) {
-                queueParts(waiting.remove(), records.parts());
+            } else if (owner != null
+                    && next.records instanceof RecordParts records
+                    && records.parts().size() > 1) {
+                queueParts(waiting.remove(), records);
             } else {
                 waiting.remove();
                 send(next);
@@ -208,13 +210,19 @@ final class OrderedAppends implements Appends {
     }
 
     /**
-     * Queues each part as a request, because other proxies accept only native appends. The caller gets the result of
+     * Queues each part as a request, because the whole can exceed the limit of a request. The caller gets the result of
      * the last part, which fails if any part does.
      */
-    private void queueParts(Request whole, List<EncodedRecords> parts) {
+    private void queueParts(Request whole, RecordParts records) {
+        List<EncodedRecords> parts = records.parts();
+        ProducerSequence first = whole.options.producer();
+        int before = records.size();
         for (int i = parts.size() - 1; i >= 0; i--) {
             Promise<AppendResult> response = i == parts.size() - 1 ? whole.response : loop.promise();
-            waiting.addFirst(new Request(parts.get(i), whole.options, response));
+            before -= parts.get(i).size();
+            AppendOptions options = first == null ? whole.options : whole.options.withProducer(first.next(before));
+            waiting.addFirst(
+                    new Request(new RecordParts(List.of(parts.get(i)), records.standing()), options, response));
         }
     }
 

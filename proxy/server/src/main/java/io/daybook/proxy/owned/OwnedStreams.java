@@ -403,7 +403,7 @@ public final class OwnedStreams implements AutoCloseable {
      * Starts a session for a caller that slows its client down. Its appends wait for space in full queues, and are not
      * delayed or rejected by rate limits. The caller must limit their memory.
      *
-     * @param followsOwner whether to forward the appends if another proxy owns the stream; they must have no producer
+     * @param followsOwner whether to forward the appends if another proxy owns the stream; the client must not retry them
      * @param pause receives, during each call of {@link Appends#append}, how long the client must pause, or zero
      * @param exempt says during each such call whether the append does not count towards the rate limits
      */

@@ -12,6 +12,7 @@ import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.record.RecordParts;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -51,7 +52,9 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
                 result.completeExceptionally(unsent(terminalFailure));
                 return;
             }
-            AppendRequest.Builder request = Messages.append(records, options);
+            AppendRequest.Builder request = records instanceof RecordParts part
+                    ? ForwardedBatches.encode(part, options)
+                    : Messages.append(records, options);
             if (requests == null) {
                 request.setStream(target.name())
                         .setId(target.id())

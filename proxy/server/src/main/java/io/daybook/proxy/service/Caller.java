@@ -56,9 +56,13 @@ public final class Caller implements AutoCloseable {
      *     is not a proxy.
      */
     public Caller forwarded(int hops, String origin) {
-        boolean mayNameOrigin = request == null || request.identity().trusted();
         return new Caller(
-                request, mayNameOrigin && !origin.isEmpty() ? origin : quotaName, hops < 0 ? Integer.MAX_VALUE : hops);
+                request, mayBeProxy() && !origin.isEmpty() ? origin : quotaName, hops < 0 ? Integer.MAX_VALUE : hops);
+    }
+
+    /** Returns whether this caller has authenticated as a proxy, or the port has no authentication. */
+    public boolean mayBeProxy() {
+        return request == null || request.identity().trusted();
     }
 
     /**

@@ -41,13 +41,18 @@ public final class ConnectionState implements AutoCloseable {
         }
     }
 
-    /** Ends any pause, and exempts the remaining requests from the rate limits, so that they delay no other client. */
+    /** Ends any pause, and exempts further requests from the rate limits, so that they delay no other client. */
     public void exempt() {
         exempt = true;
         throttledUntilNanos = executor.ticker().nanoTime();
     }
 
-    /** Returns whether {@link #exempt} has been called. */
+    /** Applies the rate limits again. */
+    public void endExemption() {
+        exempt = false;
+    }
+
+    /** Returns whether requests are {@linkplain #exempt exempt} from the rate limits. */
     public boolean isExempt() {
         return exempt;
     }

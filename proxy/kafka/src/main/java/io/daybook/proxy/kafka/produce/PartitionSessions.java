@@ -10,6 +10,7 @@ import io.daybook.stream.StreamException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The append sessions of one connection. All requests in flight for a partition share one session, which stores their
@@ -26,6 +27,17 @@ final class PartitionSessions {
     PartitionSessions(WriteOperations writes, ConnectionState connection) {
         this.writes = writes;
         this.connection = connection;
+    }
+
+    /**
+     * Returns null if a batch may join its session now, and otherwise a future after which to check again. A batch that
+     * will not be retried must not fail merely because it follows one that is redirected. Any other batch
+     * must not be forwarded.
+     */
+    @Nullable
+    CompletableFuture<?> awaitTurn(StreamRef stream, boolean withoutAcks) {
+        Session session = sessions.get(stream);
+        return session != null && session.forwards != withoutAcks ? session.ended : null;
     }
 
     /**
@@ -56,6 +68,7 @@ final class PartitionSessions {
         private final StreamRef stream;
         private final Appends appends;
         private final boolean forwards;
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
         private int batches;
         private boolean stopped;
 
@@ -66,11 +79,6 @@ final class PartitionSessions {
         }
 
         CompletableFuture<AppendResult> append(BatchConversion.Converted batch) {
-            if (forwards && batch.options().producer() != null) {
-                throw new StreamException.Throttled(
-                        "an idempotent batch for stream %s follows a batch with acks=0; retry"
-                                .formatted(stream.name()));
-            }
             return appends.append(batch.records(), batch.options());
         }
 
@@ -83,6 +91,7 @@ final class PartitionSessions {
             if (--batches == 0) {
                 sessions.remove(stream);
                 appends.close();
+                ended.complete(null);
             }
         }
     }

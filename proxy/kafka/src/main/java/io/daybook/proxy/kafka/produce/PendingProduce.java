@@ -12,6 +12,7 @@ import io.daybook.proxy.service.ProxyOperations;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.record.RecordParts.Standing;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,8 +29,6 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
-import org.apache.kafka.common.record.internal.DefaultRecordBatch;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -223,7 +222,7 @@ final class PendingProduce {
         }
     }
 
-    /** Starts an append and returns null, or returns the wait for its memory. */
+    /** Starts an append and returns null, or returns the wait for its session or its memory. */
     private @Nullable CompletableFuture<?> startAppend(Batch sent, PartitionSessions sessions) {
         Topic topic = sent.topic();
         PartitionProduceData data = sent.data();
@@ -231,8 +230,12 @@ final class PendingProduce {
         if (partition == null) {
             throw new StreamException.NotFound("topic %s has no partition %d".formatted(topic.name(), data.index()));
         }
-        Session session =
-                sessions.join(request.caller(), partition.stream(), produce.acks() == 0 && !hasProducer(data));
+        boolean withoutAcks = produce.acks() == 0;
+        CompletableFuture<?> turn = sessions.awaitTurn(partition.stream(), withoutAcks);
+        if (turn != null) {
+            return turn;
+        }
+        Session session = sessions.join(request.caller(), partition.stream(), withoutAcks);
         joined.add(session);
         ConversionMemory.Charge charge = sent.charge();
         int sentBytes = data.records() == null ? 0 : data.records().sizeInBytes();
@@ -240,7 +243,7 @@ final class PendingProduce {
                 data.records(),
                 request.version(),
                 BatchRules.of(topic),
-                sent.arrival().standing(),
+                withoutAcks ? Standing.NEVER_RETRIED : sent.arrival().standing(),
                 charge.allowance(sentBytes));
         if (conversion instanceof BatchConversion.Measured measured) {
             return charge.awaitSpace(measured.plainBytes());
@@ -263,12 +266,6 @@ final class PendingProduce {
                 batch.records().size(),
                 batch.records().parts().size() > 1));
         return null;
-    }
-
-    private static boolean hasProducer(PartitionProduceData data) {
-        return data.records() instanceof MemoryRecords records
-                && records.firstBatch() instanceof DefaultRecordBatch batch
-                && batch.hasProducerId();
     }
 
     private void finish() {

@@ -56,7 +56,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection is {@code OPEN}, then possibly {@code FINISHING}, in which it discards its input and sends the
  * remaining responses, and then {@code CLOSED}. An open connection can be dismissed; see {@link
- * UnacknowledgedProducers}. It then completes the requests in flight, ends its output, and serves only acks=0.
+ * UnacknowledgedProducers}. It then completes the requests in flight, ends its output, and serves only acks=0. It stays
+ * open, because a client that does not read would lose the records that it sends next.
  *
  * <p>Thread safety: confined to the channel's event loop.
  */
@@ -77,6 +78,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     /** How long a dismissed connection waits for more input. Some clients notice the dismissal only when they read. */
     private static final Duration QUIET_TIME = Duration.ofSeconds(1);
+
+    /** More than a request and the socket buffers hold. A client that sends more has ignored its dismissal. */
+    private static final long BACKLOG_BYTES_MAX = 128 << 20;
 
     private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(10);
     private static final ListenerName LISTENER = new ListenerName("kafka");
@@ -114,9 +118,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     // The content of that frame, while it waits for the dismissed connections of its client.
     private @Nullable ParsedRequest held;
     private long bytesInFlight;
+    private long bytesSinceDismissal;
     private boolean inputEnded;
     private boolean leftWhileThrottled;
     private boolean dismissed;
+    // Whether a move waits for the remaining records, and whether some of them were refused.
+    private boolean awaited;
+    private boolean refusedWhileAwaited;
     private boolean outputEnded;
     private boolean closeQueued;
     private boolean countedAsUnauthenticated;
@@ -175,6 +183,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ignored, Object input) {
         if (phase == Phase.OPEN) {
+            bytesSinceDismissal += ((ByteBuf) input).readableBytes();
             frames.add((ByteBuf) input);
             advance();
         } else {
@@ -197,7 +206,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event == SHUT_DOWN) {
-            finish(null);
+            finish(
+                    source.isUnacknowledged() && hasUnstartedInput()
+                            ? new Disconnect(
+                                    Reason.TIMEOUT,
+                                    "the proxy stops, and drops its unread records with acks=0; use acks=all")
+                            : null);
         } else if (event instanceof ChannelInputShutdownEvent) {
             inputEnded = true;
             leftWhileThrottled = !state.throttleTime().isZero();
@@ -238,9 +252,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void dismiss() {
-        if (phase != Phase.OPEN || dismissed) {
+        if (phase != Phase.OPEN || awaited) {
             return;
         }
+        bytesSinceDismissal = 0;
+        awaited = true;
         dismissed = true;
         phaseStartNanos = now();
         lastRequestNanos = phaseStartNanos;
@@ -330,9 +346,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 finish(null);
                 return false;
             }
-            if (!source.predecessors().isDone()) {
+            boolean withoutAcks = produce != null && produce.acks() == 0;
+            CompletableFuture<?> earlier = withoutAcks ? source.awaitPredecessor() : null;
+            if (earlier != null) {
                 held = request;
-                source.predecessors().thenRun(this::scheduleAdvance);
+                earlier.thenRun(this::scheduleAdvance);
                 return false;
             }
             Part part = frame.part();
@@ -341,7 +359,6 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                     refusal == null ? dispatch(request) : refuseBatch(request, refusal);
             next = null;
             bytesInFlight += frame.bytes().capacity();
-            boolean withoutAcks = produce != null && produce.acks() == 0;
             inFlight.add(new InFlight(frame, request.header(), bareToken, withoutAcks, requestStartNanos, response));
             if (!response.isDone()) {
                 response.whenComplete((value, failure) -> scheduleAdvance());
@@ -444,8 +461,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                     sender.write(request.header(), response);
                 }
             } catch (RuntimeException failure) {
-                if (isMuted() || (dismissed && request.withoutAcks())) {
+                if ((isMuted() && inputEnded) || (awaited && (isMuted() || request.withoutAcks()))) {
                     // The connection is about to end anyway, and must still store its other records.
+                    refusedWhileAwaited = true;
                     resources.log().report(failure, client, access.principal());
                 } else {
                     // The client would take the next response for the missing one.
@@ -491,12 +509,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             if (now - phaseStartNanos >= FINISH_TIMEOUT.toNanos()) {
                 channel.close();
             }
-        } else if (dismissed) {
-            boolean quiet =
-                    isIdle() && next == null && !frames.hasUnread() && now - lastRequestNanos >= QUIET_TIME.toNanos();
-            if (quiet || now - phaseStartNanos >= UnacknowledgedProducers.TIMEOUT.toNanos()) {
-                finish(null);
-            }
+        } else if (awaited && isBacklogStored(now)) {
+            releaseMoves();
         } else if (!access.isAuthenticated() && now - phaseStartNanos >= AUTHENTICATION_TIMEOUT.toNanos()) {
             abort(timeout("authenticate", AUTHENTICATION_TIMEOUT));
         } else if (incompleteSinceNanos != null
@@ -504,6 +518,34 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             abort(timeout("send the whole request", ServiceLimits.REQUEST_TIMEOUT));
         } else if (isIdle() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) {
             finish(null);
+        }
+    }
+
+    private boolean isBacklogStored(long now) {
+        boolean overdue = now - phaseStartNanos >= UnacknowledgedProducers.TIMEOUT.toNanos();
+        if (overdue && bytesSinceDismissal > BACKLOG_BYTES_MAX) {
+            return true;
+        }
+        if (hasUnstartedInput()) {
+            return false;
+        }
+        // A client that keeps sending is never quiet.
+        return inFlight.isEmpty()
+                ? overdue || now - lastRequestNanos >= QUIET_TIME.toNanos()
+                : overdue && now - inFlight.getFirst().startNanos() < QUIET_TIME.toNanos();
+    }
+
+    private boolean hasUnstartedInput() {
+        return next != null || frames.hasUnread() || frames.isWithinRequest();
+    }
+
+    private void releaseMoves() {
+        if (refusedWhileAwaited) {
+            finish(null);
+        } else {
+            awaited = false;
+            state.endExemption();
+            source.onCaughtUp();
         }
     }
 

@@ -23,6 +23,7 @@ import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Connections have their own event loops, so that decompressing and converting records does not delay the loops that
  * talk to the bookies.
  *
- * <p>Thread safety: thread-safe. The constructor and {@link #close} block.
+ * <p>Thread safety: thread-safe. The constructor, {@link #beforeHandOver} and {@link #close} block.
  */
 public final class KafkaServer implements KafkaPort {
     /** How long a shutdown waits for the responses to requests in flight. */
@@ -149,8 +150,17 @@ public final class KafkaServer implements KafkaPort {
     @Override
     public void beforeHandOver() {
         Serving current = serving;
+        if (current == null) {
+            return;
+        }
+        UnacknowledgedProducers unacknowledged = current.resources().unacknowledged();
+
+        unacknowledged
+                .awaitBacklogs()
+                .completeOnTimeout(null, UnacknowledgedProducers.BACKLOG_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .join();
         // kafkajs sends records with acks=0 as long as it can connect.
-        if (current != null && current.resources().unacknowledged().refusesClients()) {
+        if (unacknowledged.refusesClients()) {
             listener.close().awaitUninterruptibly();
         }
     }

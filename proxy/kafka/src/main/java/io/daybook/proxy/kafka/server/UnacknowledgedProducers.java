@@ -6,14 +6,14 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores the records of producers with acks=0 before their partitions move, because such producers do not retry.
@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * <p>Their connections are <i>dismissed</i>: the proxy ends its output, which makes a client stop sending, and stores
  * the remaining input. The clients cannot connect again until shortly after their first attempt that follows the
  * move. They therefore keep their further records, refresh their metadata, and continue at the new leader in order. A
- * client that sends records without a handshake is served after its dismissed connections have closed.
+ * client's later records are stored after its dismissed connections have caught up.
+ * Records that remain after a move, or that a client sends regardless, are forwarded to the new owner.
  *
  * <p>Thread safety: thread-safe. Moves run on the loop.
  */
@@ -31,20 +32,26 @@ final class UnacknowledgedProducers implements MovePreparation {
     /** The longest delay of a move. */
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+    /** How much longer a stop waits, because it ends the forwarding. Service managers allow 90 s in all. */
+    static final Duration BACKLOG_TIMEOUT = Duration.ofSeconds(30);
+
     /** The time in which a client that cannot connect learns the new leaders. */
     static final Duration REFRESH_TIME = Duration.ofSeconds(3);
 
     /** The default age at which even an idle client refreshes its metadata. */
     private static final Duration METADATA_AGE_MAX = Duration.ofMinutes(5);
 
-    private static final Logger LOG = LoggerFactory.getLogger(UnacknowledgedProducers.class);
     private static final int TOPIC_HASHES = 4093;
 
     private final Loop loop;
     private final Set<Source> sources = ConcurrentHashMap.newKeySet();
     private final Set<Move> moves = ConcurrentHashMap.newKeySet();
+    private volatile boolean stopping;
 
     private record ClientKey(InetAddress address, int idHash) {}
+
+    /** @param stored completes when the records that the client has sent before the dismissal are stored */
+    private record Dismissal(ClientKey client, CompletableFuture<Void> stored) {}
 
     UnacknowledgedProducers(Loop loop) {
         this.loop = loop;
@@ -67,9 +74,22 @@ final class UnacknowledgedProducers implements MovePreparation {
         Move move = new Move(stream == null ? null : stream.split("/", 2)[0]);
         moves.add(move);
         moved.thenRun(move::onMoved);
-        loop.schedule(TIMEOUT.toNanos(), move::onTimeout);
+        loop.schedule(TIMEOUT.toNanos(), () -> move.prepared.complete(null));
         loop.execute(move::dismissSources);
         return move.prepared;
+    }
+
+    /** Follows the preparation of a stop, and completes when the dismissed connections have caught up. */
+    CompletableFuture<Void> awaitBacklogs() {
+        stopping = true;
+        Stream<CompletableFuture<Void>> unread =
+                sources.stream().flatMap(source -> Stream.ofNullable(source.unreadRequest));
+        return CompletableFuture.allOf(
+                Stream.concat(dismissals().map(Dismissal::stored), unread).toArray(CompletableFuture<?>[]::new));
+    }
+
+    private Stream<Dismissal> dismissals() {
+        return sources.stream().flatMap(source -> Stream.ofNullable(source.dismissal));
     }
 
     /** Returns whether dismissed clients have yet to find their new leaders. */
@@ -86,6 +106,7 @@ final class UnacknowledgedProducers implements MovePreparation {
         private final @Nullable String topic;
         private final Set<ClientKey> refused = ConcurrentHashMap.newKeySet();
         private final CompletableFuture<Void> prepared = new CompletableFuture<>();
+        private final Set<Source> dismissed = new HashSet<>();
         private volatile boolean ended;
 
         Move(@Nullable String topic) {
@@ -107,6 +128,7 @@ final class UnacknowledgedProducers implements MovePreparation {
         }
 
         void onMoved() {
+            loop.execute(dismissed::clear);
             ended = true;
             loop.schedule(refused.isEmpty() ? 0 : METADATA_AGE_MAX.toNanos(), () -> moves.remove(this));
         }
@@ -119,15 +141,6 @@ final class UnacknowledgedProducers implements MovePreparation {
             }
             return listed;
         }
-
-        void onTimeout() {
-            if (prepared.complete(null)) {
-                LOG.warn(
-                        "Kafka producers have not finished within {} s before a hand-over, so their remaining records "
-                                + "with acks=0 may be lost; use acks=all",
-                        TIMEOUT.toSeconds());
-            }
-        }
     }
 
     /** One connection. Guarded by this, because moves inspect it from the loop. */
@@ -136,12 +149,12 @@ final class UnacknowledgedProducers implements MovePreparation {
         private final Runnable dismiss;
         // Hashes bound the memory. A collision only costs a reconnection.
         private final BitSet topics = new BitSet();
-        private final CompletableFuture<Void> closed = new CompletableFuture<>();
-        private @Nullable CompletableFuture<Void> unreadRequest;
+
+        private volatile @Nullable CompletableFuture<Void> unreadRequest;
         private @Nullable ClientKey client;
         private boolean hasProduced;
-        private volatile @Nullable ClientKey dismissedClient;
-        private CompletableFuture<?> predecessors = CompletableFuture.completedFuture(null);
+        private volatile @Nullable Dismissal dismissal;
+        private List<Dismissal> predecessors = List.of();
 
         private Source(InetAddress address, Runnable dismiss) {
             this.address = address;
@@ -157,12 +170,8 @@ final class UnacknowledgedProducers implements MovePreparation {
                 for (Move move : moves) {
                     refused |= move.refuse(key);
                 }
-                if (refused) {
-                    predecessors = CompletableFuture.allOf(sources.stream()
-                            .filter(other -> key.equals(other.dismissedClient))
-                            .map(other -> other.closed)
-                            .toArray(CompletableFuture<?>[]::new));
-                }
+                predecessors =
+                        dismissals().filter(other -> key.equals(other.client())).toList();
             }
             hasProduced |= produce != null;
             if (produce != null && produce.acks() == 0) {
@@ -174,9 +183,14 @@ final class UnacknowledgedProducers implements MovePreparation {
             return !refused || hasProduced;
         }
 
-        /** Returns a future that completes when the earlier records of an admitted client are stored. */
-        synchronized CompletableFuture<?> predecessors() {
-            return predecessors;
+        /** Returns the backlog of an earlier connection of this client, or null if all are stored. */
+        synchronized @Nullable CompletableFuture<?> awaitPredecessor() {
+            for (Dismissal earlier : predecessors) {
+                if (!earlier.stored().isDone()) {
+                    return earlier.stored();
+                }
+            }
+            return null;
         }
 
         /** Makes moves wait for a request that lacks memory, if it could be the first with acks=0. */
@@ -206,11 +220,30 @@ final class UnacknowledgedProducers implements MovePreparation {
         private synchronized void prepareFor(Move move, List<CompletableFuture<Void>> waits) {
             if (unreadRequest != null) {
                 waits.add(unreadRequest);
-            } else if (client != null && (move.topic == null ? isUnacknowledged() : topics.get(hash(move.topic)))) {
-                dismissedClient = client;
+            } else if (client != null && delays(move) && move.dismissed.add(this)) {
+                CompletableFuture<Void> stored =
+                        dismissal == null || dismissal.stored().isDone()
+                                ? new CompletableFuture<>()
+                                : dismissal.stored();
+                dismissal = new Dismissal(client, stored);
                 move.refused.add(client);
-                waits.add(closed);
+                waits.add(stored);
                 dismiss.run();
+            }
+        }
+
+        /** A client that has ignored a dismissal is awaited again only before all partitions move, and only once in a stop. */
+        private boolean delays(Move move) {
+            boolean ignored = dismissal != null && dismissal.stored().isDone();
+            return move.topic == null
+                    ? isUnacknowledged() && !(stopping && ignored)
+                    : topics.get(hash(move.topic)) && !ignored;
+        }
+
+        /** Lets the moves proceed that wait for this connection. */
+        synchronized void onCaughtUp() {
+            if (dismissal != null) {
+                dismissal.stored().complete(null);
             }
         }
 
@@ -219,7 +252,7 @@ final class UnacknowledgedProducers implements MovePreparation {
             sources.remove(this);
             topics.clear();
             endUnreadRequest();
-            closed.complete(null);
+            onCaughtUp();
         }
     }
 }

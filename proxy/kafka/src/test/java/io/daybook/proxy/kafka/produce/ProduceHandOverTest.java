@@ -146,6 +146,40 @@ final class ProduceHandOverTest {
         assertAllStoredInOrder();
     }
 
+    @ParameterizedTest(name = "with a producer id: {0}")
+    @ValueSource(booleans = {false, true})
+    void aFormerLeaderForwardsWhatTheOwnerWouldAccept(boolean numbered) throws Exception {
+        ProxyProcess former = proxies.start(KafkaProxies.CONFIG);
+        ProxyProcess owner = proxies.start(KafkaProxies.CONFIG);
+        new ProxyCalls().take(owner.url(), TOPIC, true).get();
+        try (ProduceClient stale = new ProduceClient(former);
+                ProduceClient current = new ProduceClient(owner)) {
+            // This batch is redirected, which must not affect those behind it.
+            stale.send(ProduceClient.request(
+                    TOPIC, 0, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(99, new byte[1]))));
+            for (int count : new int[] {1, 5, 1}) {
+                sendAboveRecordLimit(stale, count, numbered);
+            }
+            assertAllStoredInOrder();
+            sendAboveRecordLimit(current, 1, numbered);
+            assertAllStoredInOrder();
+        }
+    }
+
+    private void sendAboveRecordLimit(ProduceClient client, int count, boolean numbered) throws Exception {
+        // The partition does not know the producer, and the numbers wrap within a batch.
+        int sequence = (int) (sent - 3) & Integer.MAX_VALUE;
+        SimpleRecord[] records = new SimpleRecord[count];
+        for (int i = 0; i < count; i++) {
+            records[i] = new SimpleRecord(sent++, new byte[1_500_000]);
+        }
+        Compression zstd = Compression.zstd().build();
+        var batch = numbered
+                ? MemoryRecords.withIdempotentRecords(zstd, 7, (short) 0, sequence, records)
+                : MemoryRecords.withRecords(zstd, records);
+        client.send(ProduceClient.request(TOPIC, 0, batch).setAcks((short) 0));
+    }
+
     private void sendBacklog(KafkaProducer<String, String> producer) throws ExecutionException, InterruptedException {
         send(producer, 1);
         assertAllStoredInOrder();

@@ -451,6 +451,73 @@ final class KafkaConnectionTest {
     }
 
     @Test
+    void storesABacklogThatOutlastsAMoveAndDelaysAStopForIt() {
+        for (int id = 0; id < 20; id++) {
+            send(channel, produce(id, NO_RECORDS));
+        }
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare(null, new CompletableFuture<Void>());
+        port.runTasks();
+        port.pass(UnacknowledgedProducers.TIMEOUT);
+        assertThat(prepared).isDone();
+        CompletableFuture<Void> stop = port.unacknowledged.awaitBacklogs();
+
+        for (int call = 0; call < 20; call++) {
+            port.pass(SECOND);
+            assertThat(stop).isNotDone();
+            assertThat(port.calls.get(call).response().complete(null)).isTrue();
+            port.runTasks();
+        }
+        port.pass(SECOND);
+        assertThat(stop).isDone();
+    }
+
+    @Test
+    void storesALongBacklogDespiteARefusalAndBeforeTheRecordsOfALaterConnection() {
+        for (int id = 0; id < 20; id++) {
+            send(channel, produce(id, NO_RECORDS));
+        }
+        CompletableFuture<Void> moved = new CompletableFuture<>();
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare("t", moved);
+        port.runTasks();
+        port.calls.get(0).response().completeExceptionally(Errors.MESSAGE_TOO_LARGE.exception());
+        port.pass(UnacknowledgedProducers.TIMEOUT);
+        assertThat(prepared).isDone();
+        moved.complete(null);
+        send(port.connect(), metadata(1));
+        port.pass(Duration.ofMinutes(1));
+        send(port.connect(), produce(20, NO_RECORDS));
+
+        for (int call = 1; call < 20; call++) {
+            port.calls.get(call).response().complete(null);
+            port.runTasks();
+        }
+        assertThat(port.calls).hasSize(20);
+        port.pass(SECOND);
+        assertThat(port.calls).hasSize(21);
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void servesAProducerThatIgnoresItsDismissalUntilARecordIsRefused() {
+        send(channel, produce(1, NO_RECORDS));
+        port.calls.get(0).response().complete(null);
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare("t", new CompletableFuture<Void>());
+        port.runTasks();
+        port.pass(Duration.ofMinutes(1));
+        assertThat(prepared).isDone();
+
+        send(channel, produce(2, NO_RECORDS));
+        assertThat(port.calls.get(1).request().connection().isExempt()).isFalse();
+        CompletableFuture<Void> nextMove = port.unacknowledged.prepare("t", new CompletableFuture<Void>());
+        port.runTasks();
+        assertThat(nextMove).isDone();
+
+        port.calls.get(1).response().completeExceptionally(Errors.UNKNOWN_TOPIC_OR_PARTITION.exception());
+        port.runTasks();
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
     void servesAReconnectedProducerAfterItsDismissedConnection() {
         send(channel, produce(1, NO_RECORDS));
         CompletableFuture<Void> prepared = port.unacknowledged.prepare(null, new CompletableFuture<Void>());
