@@ -462,7 +462,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 }
             } catch (RuntimeException failure) {
                 if ((isMuted() && inputEnded) || (awaited && (isMuted() || request.withoutAcks()))) {
-                    // The connection is about to end anyway, and must still store its other records.
+                    // The connection must store its other records before it closes.
                     refusedWhileAwaited = true;
                     resources.log().report(failure, client, access.principal());
                 } else {
@@ -532,7 +532,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         // A client that keeps sending is never quiet.
         return inFlight.isEmpty()
                 ? overdue || now - lastRequestNanos >= QUIET_TIME.toNanos()
-                : overdue && now - inFlight.getFirst().startNanos() < QUIET_TIME.toNanos();
+                : overdue && !inputEnded && now - inFlight.getFirst().startNanos() < QUIET_TIME.toNanos();
     }
 
     private boolean hasUnstartedInput() {

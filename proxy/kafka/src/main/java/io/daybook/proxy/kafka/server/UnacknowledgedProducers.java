@@ -50,7 +50,7 @@ final class UnacknowledgedProducers implements MovePreparation {
 
     private record ClientKey(InetAddress address, int idHash) {}
 
-    /** @param stored completes when the records that the client has sent before the dismissal are stored */
+    /** @param stored completes when the connection's records are stored, or its client turns out to keep sending */
     private record Dismissal(ClientKey client, CompletableFuture<Void> stored) {}
 
     UnacknowledgedProducers(Loop loop) {

@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -495,6 +496,28 @@ final class KafkaConnectionTest {
         port.pass(SECOND);
         assertThat(port.calls).hasSize(21);
         assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void awaitsTheLastRequestOfAnOverdueBacklog() {
+        send(channel, produce(1, NO_RECORDS));
+        CompletableFuture<Void> prepared = port.unacknowledged.prepare(null, new CompletableFuture<Void>());
+        port.runTasks();
+        port.pass(UnacknowledgedProducers.TIMEOUT);
+        assertThat(prepared).isDone();
+        CompletableFuture<Void> stop = port.unacknowledged.awaitBacklogs();
+        send(channel, produce(2, NO_RECORDS));
+        channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+
+        for (int call = 0; call < 2; call++) {
+            // The second request starts between two checks.
+            channel.advanceTimeBy(500, TimeUnit.MILLISECONDS);
+            port.runTasks();
+            assertThat(stop).isNotDone();
+            port.calls.get(call).response().complete(null);
+            port.runTasks();
+        }
+        assertThat(stop).isDone();
     }
 
     @Test
