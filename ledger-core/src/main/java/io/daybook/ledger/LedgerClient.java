@@ -224,7 +224,7 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
-     * Asks all bookies for the latest epochs of some streams, without using the metadata store.
+     * Asks the bookies for the latest epochs of some streams, without using the metadata store.
      *
      * @hidden
      */

@@ -33,7 +33,7 @@ public record StreamEpochs(Duration period, List<Long> epochs) {
     /**
      * The responses of all registered bookies.
      *
-     * @param bookies how many bookies were asked
+     * @param bookies how many bookies are registered
      * @param responded how many have responded in time, including those that keep no epochs
      * @hidden
      */
