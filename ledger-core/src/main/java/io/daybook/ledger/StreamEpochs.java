@@ -10,10 +10,12 @@ import java.util.List;
  *
  * @param period for how long before the response the bookie remembers every ledger that it has looked up
  * @param epochs for each requested stream, the highest ownership epoch among its ledgers, or {@link #NONE}
+ * @param version changes whenever the bookie starts, looks up a ledger of any stream, or stores an entry 0;
+ *     0 if it is unknown
  * @hidden
  */
 @Internal
-public record StreamEpochs(Duration period, List<Long> epochs) {
+public record StreamEpochs(Duration period, List<Long> epochs, long version) {
     /** The custom metadata key of the id of a ledger's stream. */
     public static final String STREAM_KEY = "daybook.stream";
 
@@ -30,6 +32,11 @@ public record StreamEpochs(Duration period, List<Long> epochs) {
         epochs = List.copyOf(epochs);
     }
 
+    /** Creates a report without a version. */
+    public StreamEpochs(Duration period, List<Long> epochs) {
+        this(period, epochs, 0);
+    }
+
     /**
      * The responses of all registered bookies.
      *
@@ -40,6 +47,16 @@ public record StreamEpochs(Duration period, List<Long> epochs) {
     public record Survey(int bookies, int responded, List<StreamEpochs> reports) {
         public Survey {
             reports = List.copyOf(reports);
+        }
+
+        /** Returns the versions of all bookies in ascending order, or an empty list if any is unknown. */
+        public List<Long> versions() {
+            List<Long> known = reports.stream()
+                    .map(StreamEpochs::version)
+                    .filter(version -> version != 0)
+                    .sorted()
+                    .toList();
+            return known.size() == bookies ? known : List.of();
         }
     }
 }

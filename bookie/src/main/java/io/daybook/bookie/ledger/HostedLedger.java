@@ -499,6 +499,9 @@ public final class HostedLedger {
 
     /** Records that an entry was put into the write cache. */
     void stored(long entryId) {
+        if (entryId == 0) {
+            services.lookup().onFirstEntry();
+        }
         lastEntry = Math.max(lastEntry, entryId);
     }
 

@@ -52,8 +52,16 @@ public interface LedgerLookup {
             public StreamEpochs epochs(List<Long> streams) {
                 return recent.report(streams);
             }
+
+            @Override
+            public void onFirstEntry() {
+                recent.changeVersion();
+            }
         };
     }
+
+    /** Notes that a ledger has got its first entry. That of a prepared segment comes long after the lookup. */
+    default void onFirstEntry() {}
 
     /** Returns what recent lookups have shown about some streams, or null if that is not recorded. */
     default @Nullable StreamEpochs epochs(List<Long> streams) {

@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,17 +25,24 @@ final class RecentEpochs {
     // By stream id, oldest first.
     private final Map<Long, Sighting> sightings = new LinkedHashMap<>();
     private long completeSinceNanos;
+    private long version;
 
     RecentEpochs(Clock clock) {
         this.clock = clock;
         this.completeSinceNanos = clock.nanos();
+        // A restart must not repeat a version.
+        this.version = TimeUnit.MILLISECONDS.toNanos(clock.millis()) + 1;
     }
 
     /** Notes the custom metadata of a ledger, which need not belong to a stream. */
     synchronized void note(Map<String, byte[]> custom) {
         Long stream = toLong(custom.get(StreamEpochs.STREAM_KEY));
         Long epoch = toLong(custom.get(StreamEpochs.EPOCH_KEY));
-        if (stream == null || epoch == null || epoch <= epochOf(stream)) {
+        if (stream == null || epoch == null) {
+            return;
+        }
+        changeVersion();
+        if (epoch <= epochOf(stream)) {
             return;
         }
         sightings.remove(stream);
@@ -46,10 +54,15 @@ final class RecentEpochs {
         }
     }
 
+    synchronized void changeVersion() {
+        version++;
+    }
+
     synchronized StreamEpochs report(List<Long> streams) {
         return new StreamEpochs(
                 Duration.ofNanos(clock.nanos() - completeSinceNanos),
-                streams.stream().map(this::epochOf).toList());
+                streams.stream().map(this::epochOf).toList(),
+                version);
     }
 
     private long epochOf(long stream) {

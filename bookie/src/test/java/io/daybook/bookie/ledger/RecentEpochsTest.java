@@ -2,6 +2,7 @@ package io.daybook.bookie.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.time.Clock;
 import io.daybook.ledger.StreamEpochs;
 import io.daybook.sim.SimWorld;
 import java.nio.ByteBuffer;
@@ -14,7 +15,8 @@ class RecentEpochsTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     private final SimWorld world = new SimWorld(1);
-    private final RecentEpochs recent = new RecentEpochs(world.node("bookie").clock());
+    private final Clock clock = world.node("bookie").clock();
+    private final RecentEpochs recent = new RecentEpochs(clock);
 
     @Test
     void reportsTheHighestEpochOfEachStream() {
@@ -40,8 +42,28 @@ class RecentEpochsTest {
         for (long stream = 1; stream < RecentEpochs.STREAMS_MAX; stream++) {
             note(stream, 1);
         }
-        assertThat(recent.report(List.of(-1L, -2L)))
-                .isEqualTo(new StreamEpochs(MINUTE, List.of(2L, StreamEpochs.NONE)));
+        StreamEpochs report = recent.report(List.of(-1L, -2L));
+        assertThat(report.period()).isEqualTo(MINUTE);
+        assertThat(report.epochs()).containsExactly(2L, StreamEpochs.NONE);
+    }
+
+    @Test
+    void changesItsVersionWithEverySegmentAndRestart() {
+        long initial = version(recent);
+        recent.note(Map.of());
+        assertThat(version(recent)).isEqualTo(initial);
+        note(1, 1);
+        long first = version(recent);
+        note(1, 1);
+        world.runFor(MINUTE);
+        RecentEpochs restarted = new RecentEpochs(clock);
+
+        assertThat(List.of(0L, initial, first, version(recent), version(restarted)))
+                .doesNotHaveDuplicates();
+    }
+
+    private static long version(RecentEpochs epochs) {
+        return epochs.report(List.of()).version();
     }
 
     private void note(long stream, long epoch) {

@@ -283,7 +283,10 @@ final class ProtobufMessages {
                             m.hasTotalDiskCapacity() ? m.getTotalDiskCapacity() : -1,
                             m.hasFreeDiskSpace() ? m.getFreeDiskSpace() : -1,
                             m.hasEpochPeriodMillis()
-                                    ? new StreamEpochs(Duration.ofMillis(m.getEpochPeriodMillis()), m.getEpochsList())
+                                    ? new StreamEpochs(
+                                            Duration.ofMillis(m.getEpochPeriodMillis()),
+                                            m.getEpochsList(),
+                                            m.getEpochsVersion())
                                     : null);
                 }
             }
@@ -367,6 +370,7 @@ final class ProtobufMessages {
             }
             if (m.epochs() != null) {
                 info.addAllEpochs(m.epochs().epochs())
+                        .setEpochsVersion(m.epochs().version())
                         .setEpochPeriodMillis(m.epochs().period().toMillis());
             }
             return out.setGetBookieInfoResponse(info).build();

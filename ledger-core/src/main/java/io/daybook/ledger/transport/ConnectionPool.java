@@ -17,11 +17,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one loop to all bookies. Each bookie has up to two, one per version of the wire protocol.
+ * The connections of one loop to all bookies. Each bookie has one per version of the wire protocol, and one for
+ * the epochs of streams. They are opened on demand.
  *
  * <p>Version 2 cannot distinguish two concurrent requests for the same operation on the same entry, so the second one
  * uses the bookie's v3 connection.
@@ -35,9 +37,9 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     private final ByteBufAllocator allocator = Buffers.POOL;
 
     // All mutable state is confined to the loop.
-    private final Map<BookieId, ConnectionPair> bookies = new LinkedHashMap<>();
+    private final Map<BookieId, Connections> bookies = new LinkedHashMap<>();
     // Caches the most recently used bookie, which is often the next one too.
-    private @Nullable ConnectionPair last;
+    private @Nullable Connections last;
     private final PassClock clock;
     private final ConnectionMetrics metrics;
     private boolean closed;
@@ -69,33 +71,43 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         this.metrics = new ConnectionMetrics(metrics);
     }
 
-    /** The two connections to one bookie. */
-    private final class ConnectionPair {
+    /** The connections to one bookie. */
+    private final class Connections {
         private final BookieId bookie;
         private final BookieConnection v2;
         private final BookieConnection v3;
+        // Its requests must neither wait behind adds, nor hide the silence of a bookie whose disk hangs.
+        private final BookieConnection epochs;
 
-        ConnectionPair(BookieId bookie) {
+        Connections(BookieId bookie) {
             this.bookie = bookie;
-            this.v2 = connection(bookie, false);
-            this.v3 = connection(bookie, true);
+            this.v2 = connection(bookie, false, gaps.of(bookie));
+            this.v3 = connection(bookie, true, gaps.of(bookie));
+            this.epochs = connection(bookie, true, new ResponseGaps.Gap());
+        }
+
+        List<BookieConnection> all() {
+            return List.of(v2, v3, epochs);
         }
     }
 
-    private BookieConnection connection(BookieId bookie, boolean v3) {
-        return new BookieConnection(
-                bookie, v3, loop, clock, transport, resolver, config, allocator, metrics, gaps.of(bookie));
+    private BookieConnection connection(BookieId bookie, boolean v3, ResponseGaps.Gap gap) {
+        return new BookieConnection(bookie, v3, loop, clock, transport, resolver, config, allocator, metrics, gap);
     }
 
     @Override
     public <R extends Response> Promise<R> call(
             BookieId bookie, Request request, Class<R> responseType, Duration timeout) {
         checkLoop();
-        ConnectionPair pair = pair(bookie);
+        Connections connections = connectionsTo(bookie);
         Promise<R> promise = loop.promise();
         var call = withDeadline(new PendingCall<>(request, responseType, promise, timeout.toNanos()));
-        boolean v3 = config.wire().v3(request) || ambiguous(pair.v2, request);
-        (v3 ? pair.v3 : pair.v2).call(call, request);
+        if (request instanceof Request.BookieInfo info && !info.streams().isEmpty()) {
+            connections.epochs.call(call, request);
+        } else {
+            boolean v3 = config.wire().v3(request) || ambiguous(connections.v2, request);
+            (v3 ? connections.v3 : connections.v2).call(call, request);
+        }
         return promise;
     }
 
@@ -113,17 +125,17 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         checkLoop();
         Promise<R> result = loop.promise();
         var call = withDeadline(new PendingCall<>(request, responseType, result, timeout.toNanos()));
-        pair(bookie).v3.call(call, request);
+        connectionsTo(bookie).v3.call(call, request);
         return result.thenApply(response -> new Traced<>(response, call.connection()));
     }
 
     @Override
     public void add(BookieId bookie, Request.GroupAdd group, Duration timeout, AddListener listener) {
         checkLoop();
-        ConnectionPair pair = pair(bookie);
+        Connections connections = connectionsTo(bookie);
         long timeoutNanos = timeout.toNanos();
         if (resolver.supportsGroupAdd(bookie)) {
-            pair.v3.call(withDeadline(new PendingGroup(group, timeoutNanos, listener)), group);
+            connections.v3.call(withDeadline(new PendingGroup(group, timeoutNanos, listener)), group);
             return;
         }
         ByteBuf entries = group.entries();
@@ -133,9 +145,9 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
             long entryId = EntryHeader.entryId(entries);
             var add = withDeadline(
                     new PendingAdd(ledgerId, entryId, entries.readableBytes(), timeoutNanos, index, listener));
-            boolean v3 = config.wire() == WireChoice.V3 || pair.v2.isKeyInUse(ledgerId, entryId, Operation.ADD);
+            boolean v3 = config.wire() == WireChoice.V3 || connections.v2.isKeyInUse(ledgerId, entryId, Operation.ADD);
             ByteBuf body = entries.retainedSlice();
-            (v3 ? pair.v3 : pair.v2)
+            (v3 ? connections.v3 : connections.v2)
                     .call(add, new Request.Add(Tag.V2, ledgerId, entryId, group.masterKey(), body, false, false));
         }
         each.rewind();
@@ -148,7 +160,7 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         Promise<Response.Force> promise = loop.promise();
         Request request = new Request.Force(Tag.V2, ledgerId);
         var call = withDeadline(new PendingCall<>(request, Response.Force.class, promise, timeout.toNanos()));
-        pair(bookie).v3.callOver(connection, call, request);
+        connectionsTo(bookie).v3.callOver(connection, call, request);
         return promise;
     }
 
@@ -159,14 +171,14 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
 
     @Override
     public long outstandingBytes(BookieId bookie) {
-        ConnectionPair pair = bookies.get(bookie);
-        return pair == null ? 0 : pair.v2.addBytes() + pair.v3.addBytes();
+        Connections connections = bookies.get(bookie);
+        return connections == null ? 0 : connections.v2.addBytes() + connections.v3.addBytes();
     }
 
     @Override
     public boolean hasTimedOutAdds(BookieId bookie) {
-        ConnectionPair pair = bookies.get(bookie);
-        return pair != null && (pair.v2.hasTimedOutAdds() || pair.v3.hasTimedOutAdds());
+        Connections connections = bookies.get(bookie);
+        return connections != null && (connections.v2.hasTimedOutAdds() || connections.v3.hasTimedOutAdds());
     }
 
     @Override
@@ -177,10 +189,9 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     @Override
     public void onRegistered(BookieId bookie) {
         gaps.of(bookie).end();
-        ConnectionPair pair = bookies.get(bookie);
-        if (pair != null) {
-            pair.v2.resetBackoff();
-            pair.v3.resetBackoff();
+        Connections connections = bookies.get(bookie);
+        if (connections != null) {
+            connections.all().forEach(BookieConnection::resetBackoff);
         }
     }
 
@@ -189,25 +200,23 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
     public void close() {
         loop.run(() -> {
             closed = true;
-            for (ConnectionPair pair : bookies.values()) {
-                pair.v2.close();
-                pair.v3.close();
+            for (Connections connections : bookies.values()) {
+                connections.all().forEach(BookieConnection::close);
             }
         });
     }
 
-    private ConnectionPair pair(BookieId bookie) {
-        ConnectionPair known = last;
+    private Connections connectionsTo(BookieId bookie) {
+        Connections known = last;
         if (known != null && known.bookie.equals(bookie)) {
             return known;
         }
         known = bookies.get(bookie);
         if (known == null) {
-            known = new ConnectionPair(bookie);
+            known = new Connections(bookie);
             bookies.put(bookie, known);
             if (closed) {
-                known.v2.close();
-                known.v3.close();
+                known.all().forEach(BookieConnection::close);
             }
         }
         last = known;

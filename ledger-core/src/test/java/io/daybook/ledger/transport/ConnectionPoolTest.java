@@ -81,6 +81,14 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
+    void asksForEpochsOverASeparateConnection() {
+        world.await(call(new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT));
+        world.await(call(new Request.BookieInfo(Tag.V2, 0, List.of(1L)), Response.BookieInfo.class, TIMEOUT));
+
+        assertThat(bookie.connections).hasSize(2);
+    }
+
+    @Test
     void r107SendsForceOnlyOverConnectionOfEarlierResponses() {
         List<Integer> numbers = new ArrayList<>();
         addDeferred(0, numbers);

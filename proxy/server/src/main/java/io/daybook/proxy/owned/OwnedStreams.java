@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
@@ -298,12 +297,6 @@ public final class OwnedStreams implements AutoCloseable {
                 namespace.registry().instanceId(),
                 running != null && running.isStalled(),
                 registrationChanges.get() + tables.acquisitions());
-    }
-
-    /** Returns whether a proxy is registered at another address. */
-    public boolean hasOthers() {
-        Set<String> addresses = registered.addresses();
-        return addresses.size() > (addresses.contains(self) ? 1 : 0);
     }
 
     /** Pings the other registered proxies. Completes on the main loop, with the results in the order of their addresses. */

@@ -10,6 +10,7 @@ record FetchComponents(
         LatestOffsets latest,
         HighWatermarks watermarks,
         OwnerCheck owners,
+        OutageScope outages,
         ReadOperations reads,
         MemoryBudget responses,
         MemoryBudget readers,

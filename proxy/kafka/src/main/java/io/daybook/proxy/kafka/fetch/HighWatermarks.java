@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>These rules need the current owner, which an {@link OwnerCheck} confirms for all streams together. If it cannot,
- * or if the metadata store is lost, an {@link EpochCheck} does. If that fails too, the bookies of an open segment confirm
+ * an {@link EpochCheck} does. If that fails too, the bookies of an open segment confirm
  * its owner, and the offset of any other stream is unknown.
  *
  * <p>Thread safety: thread-safe. The lanes are guarded by a lock, because the loops of all streams use them.
@@ -81,17 +81,29 @@ final class HighWatermarks implements MetadataCache.Listener {
     private final LatestOffsets latest;
     private final Map<StreamId, Watermark> watched = new ConcurrentHashMap<>();
     private final OwnerCheck owners;
+    private final OutageScope outages;
     private final EpochCheck epochs;
     private final HistoryPrefetcher history;
     private final ArrayDeque<CompletableFuture<?>> lanes =
             new ArrayDeque<>(Collections.nCopies(LANES, CompletableFuture.completedFuture(true)));
 
     /** A description of a stream, with the numbers of reported changes and the time at which it was requested. */
-    private record Description(StreamInfo info, boolean conclusive, long changes, long gaps, long nanos) {}
+    private record Description(StreamInfo info, boolean conclusive, long changes, long gaps, long nanos) {
+        /** A direct writer can continue in a new segment of the same epoch, which readers find only with the metadata store. */
+        boolean isWrittenDirectly() {
+            return conclusive && !LatestOffsets.hasEnded(info);
+        }
+    }
 
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
-    HighWatermarks(ProxyComponents components, StreamService service, LatestOffsets latest, OwnerCheck owners) {
+    HighWatermarks(
+            ProxyComponents components,
+            StreamService service,
+            LatestOffsets latest,
+            OwnerCheck owners,
+            OutageScope outages) {
         this.owners = owners;
+        this.outages = outages;
         this.history = new HistoryPrefetcher(components.loop());
         this.components = components;
         this.metadata = components.namespace().cache();
@@ -232,16 +244,15 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         private boolean knowsOwner(boolean ownersConfirmed) {
-            // The other proxies know nothing of direct writers, and may have lost the metadata store too.
-            return ownersConfirmed && !metadata.areEventsInterrupted();
+            Description known = last;
+            return ownersConfirmed
+                    && !outages.isOnlyThisCutOff()
+                    && !(metadata.areEventsInterrupted() && known != null && known.isWrittenDirectly());
         }
 
         private Promise<Long> confirmOwnerAndResolve() {
             Description known = last;
-            // A direct writer can continue in a new segment of the same epoch.
-            if (known == null
-                    || known.changes() != changes.get()
-                    || (known.conclusive() && !LatestOffsets.hasEnded(known.info()))) {
+            if (known == null || known.changes() != changes.get() || known.isWrittenDirectly()) {
                 return describeAndResolve();
             }
             return confirmWithBookies(known).thenCompose(confirmed -> {
@@ -270,7 +281,7 @@ final class HighWatermarks implements MetadataCache.Listener {
             }
             StreamInfo info = known.info();
             boolean idle = LatestOffsets.hasEnded(info);
-            if (idle && owners.isOnlyThisCutOff()) {
+            if (idle && outages.isOnlyThisCutOff()) {
                 // The bookies would not report a deletion, and other proxies can serve the consumers.
                 return loop.completed(false);
             }
@@ -289,8 +300,9 @@ final class HighWatermarks implements MetadataCache.Listener {
                 if (result == EpochCheck.Result.SUPERSEDED) {
                     superseded = known;
                 }
-                return result == EpochCheck.Result.INCOMPLETE && (idle || !owners.isIsolated())
+                return result == EpochCheck.Result.INCOMPLETE
                         ? loop.<Boolean>adopt(owners.check())
+                                .thenApply(checked -> checked && owners.covers(known.gaps()))
                         : loop.completed(result == EpochCheck.Result.UNCHANGED);
             });
         }
@@ -328,7 +340,7 @@ final class HighWatermarks implements MetadataCache.Listener {
 
         /** Returns whether a description has the offset, unless a change was missed. */
         private boolean isSettled(Description known) {
-            return known.conclusive() && isUnchanged(known);
+            return known.conclusive() && known.changes() == changes.get();
         }
 
         private boolean isCurrent(Description known) {
@@ -346,18 +358,24 @@ final class HighWatermarks implements MetadataCache.Listener {
             if (known != null && isCurrent(known)) {
                 return askOwner(known.info(), checksLeft);
             }
-            Promise<StreamInfo> described = known != null && isSettled(known) ? recheck(known) : loop.adopt(describe());
+            Promise<StreamInfo> described =
+                    known != null && isSettled(known) && (isUnchanged(known) || !known.isWrittenDirectly())
+                            ? recheck(known)
+                            : loop.adopt(describe());
             return described.thenCompose(info -> askOwner(info, checksLeft));
         }
 
         /**
-         * Looks for changes that no proxy has seen. While the metadata store is slow, the last description applies, as
+         * Looks for changes that were not reported. While the metadata store is slow, the last description applies, as
          * during an outage.
          */
         private Promise<StreamInfo> recheck(Description known) {
+            if (recheckOverdue) {
+                return ifUnchanged(known);
+            }
             Promise<StreamInfo> fresh = loop.adopt(describe());
             return Async.withTimeout(loop, RECHECK_TIMEOUT, "describing a stream", fresh.copy())
-                    .recover(TimeoutException.class, slow -> {
+                    .recoverWith(TimeoutException.class, slow -> {
                         recheckOverdue = true;
                         fresh.onComplete(info -> recheckOverdue = false, failure -> {
                             recheckOverdue = false;
@@ -366,8 +384,17 @@ final class HighWatermarks implements MetadataCache.Listener {
                                     stream.name(),
                                     failure.getMessage());
                         });
-                        return known.info();
+                        return ifUnchanged(known);
                     });
+        }
+
+        private Promise<StreamInfo> ifUnchanged(Description known) {
+            return (isUnchanged(known) ? loop.completed(true) : confirmWithBookies(known)).thenApply(confirmed -> {
+                if (!confirmed || !isSettled(known)) {
+                    throw unconfirmed();
+                }
+                return known.info();
+            });
         }
 
         private Promise<Long> askOwner(StreamInfo info, int checksLeft) {

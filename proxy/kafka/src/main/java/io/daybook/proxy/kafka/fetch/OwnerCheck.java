@@ -5,104 +5,77 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequest;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.namespace.MetadataCache;
-import io.daybook.proxy.owned.OwnedStreams;
-import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Confirms that no other proxy has acquired a stream without this one being notified. Each proxy reports a count of
- * {@linkplain PingResult#changes changes}. If all counts are as before, nothing was missed. Otherwise, or if a proxy does
- * not respond, one request to the metadata store flushes its notifications. Concurrent callers share both steps.
+ * Confirms that no stream has got a new writer without this proxy being notified. A bookie looks a ledger up before it
+ * stores an entry, which changes its {@linkplain StreamEpochs#version version}. If all versions are as before, nothing was
+ * missed. Otherwise, or if a bookie reports none, one request to the metadata store flushes its notifications. Concurrent
+ * callers share both steps.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
 final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerCheck.class);
-    private static final Duration PING_TIMEOUT = Duration.ofMillis(100);
+    private static final Duration SURVEY_TIMEOUT = Duration.ofMillis(100);
     private static final Duration TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
-    /** The largest session timeout, within which a silent connection to the metadata store is noticed. */
-    private static final Duration NOTIFICATION_DELAY_MAX = Duration.ofMinutes(5);
+    /** A request for epochs must name a stream, which need not exist. */
+    private static final List<StreamId> ANY_STREAM = List.of(new StreamId(1));
 
-    /** A time at which notifications seemed to arrive, and the number of gaps until then. */
-    private record Watched(long nanos, long gaps) {}
-
-    private final OwnedStreams owned;
     private final MetadataCache metadata;
     private final Loop loop;
-    private final SharedRequest<List<PingResult>> pings;
+    private final SharedRequest<List<Long>> surveys;
     private final SharedRequest<Boolean> flushes;
     private final PeriodicTask retries;
     private final AtomicLong gaps = new AtomicLong();
     private volatile long gapsAtFlush;
-    private volatile @Nullable Watched lastWatched;
-    // The responses of the other proxies before a flush.
-    private volatile List<PingResult> flushed = List.of();
+    // When the latest successful check started.
+    private volatile long confirmedNanos;
+    // The bookies' versions before a flush.
+    private List<Long> flushed = List.of();
     private volatile boolean failing;
-    private volatile boolean pingsFailing;
-    // The first responses since the checks began to fail, and whether a proxy has seen a change after them.
-    private List<PingResult> whileFailing = List.of();
-    private volatile boolean othersAdvance;
-    private boolean confirmedWhileDisconnected;
 
     /** Creates an instance, which the caller must subscribe to the metadata cache. */
     OwnerCheck(ProxyComponents components) {
-        this.owned = components.owned();
         this.metadata = components.namespace().cache();
         this.loop = components.loop();
-        this.pings = new SharedRequest<>(owned::pingOthers, loop);
+        this.confirmedNanos = loop.clock().nanos();
+        this.surveys = new SharedRequest<>(this::survey, loop);
         this.flushes = new SharedRequest<>(this::flush, loop);
         this.retries = new PeriodicTask(loop, "the check for new owners", RETRY_INTERVAL, this::onInterval);
         retries.start(RETRY_INTERVAL);
     }
 
     private Promise<Boolean> onInterval() {
-        if (failing) {
-            return attempt();
-        }
-        if (metadata.reportsAllChanges() && !metadata.areEventsInterrupted()) {
-            lastWatched = new Watched(loop.clock().nanos(), gaps.get());
-        }
-        return loop.completed(true);
+        return failing ? attempt() : loop.completed(true);
     }
 
     /** Returns the time from which changes may be unreported, for metadata that was read at that time and number of {@link #gaps}. */
     long unwatchedSince(long readNanos, long gapsAtRead) {
-        Watched watched = lastWatched;
-        return watched == null || watched.gaps() != gapsAtRead
-                ? readNanos
-                : readNanos + Math.max(0, watched.nanos() - NOTIFICATION_DELAY_MAX.toNanos() - readNanos);
+        long confirmed = confirmedNanos;
+        return covers(gapsAtRead) && confirmed - readNanos > 0 ? confirmed : readNanos;
     }
 
-    /** Finds out quickly whether all acquisitions before this call are confirmed to be reported. Never fails. */
+    /** Finds out quickly whether all writers that have stored a record are confirmed to be reported. Never fails. */
     CompletableFuture<Boolean> check() {
-        if (isAlone()) {
-            return CompletableFuture.completedFuture(true);
-        }
         return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
     }
 
-    /** Returns whether neither the metadata store nor another proxy could report that a new proxy has started. */
-    boolean isIsolated() {
-        return isAlone() && metadata.areEventsInterrupted();
-    }
-
-    /** Returns whether this proxy has lost the metadata store, and another has used it since. */
-    boolean isOnlyThisCutOff() {
-        return othersAdvance && metadata.areEventsInterrupted();
-    }
-
-    private boolean isAlone() {
-        return flushed.isEmpty() && !owned.hasOthers();
+    /** Returns whether the last check needed the metadata store, and got no response in time. */
+    boolean isFailing() {
+        return failing;
     }
 
     private Promise<Boolean> attempt() {
@@ -114,74 +87,36 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
                 });
     }
 
-    /** Completes once all acquisitions before this call have been reported, or fails with the metadata store. */
+    /** Completes once all writers that have stored a record have been reported, or fails with the metadata store. */
     Promise<Boolean> confirm() {
         return Async.on(loop, () -> {
-            Promise<Boolean> result = loop.promise();
-            Loop.Timer fallback = loop.schedule(pingsFailing ? 0 : PING_TIMEOUT.toNanos(), () -> {
-                pingsFailing = true;
-                flushes.next().onComplete(result::complete, result::completeExceptionally);
-            });
-            // Callers must not accumulate behind a proxy that hangs.
-            if (!pingsFailing || !pings.isRunning()) {
-                pings.next()
-                        .onComplete(
-                                responses -> {
-                                    fallback.cancel();
-                                    pingsFailing = false;
-                                    noteProgress(responses);
-                                    flushIfChanged(responses)
-                                            .onComplete(result::complete, result::completeExceptionally);
-                                },
-                                failure -> LOG.debug("cannot ping all proxies: {}", failure.getMessage()));
-            }
-            return result.thenApply(confirmed -> {
+            long startNanos = loop.clock().nanos();
+            return surveys.next().thenCompose(this::flushIfChanged).thenApply(confirmed -> {
                 failing = false;
-                whileFailing = List.of();
-                othersAdvance = false;
-                confirmedWhileDisconnected = metadata.areEventsInterrupted();
+                if (startNanos - confirmedNanos > 0) {
+                    confirmedNanos = startNanos;
+                }
                 return confirmed;
             });
         });
     }
 
-    private void noteProgress(List<PingResult> responses) {
-        if (failing && whileFailing.isEmpty()) {
-            // A change after the loss of the connection cannot be from before a shared outage.
-            othersAdvance = confirmedWhileDisconnected && hasNewChanges(flushed, responses);
-            whileFailing = responses;
-        } else if (failing && hasNewChanges(whileFailing, responses)) {
-            othersAdvance = true;
+    /** Completes with the versions of all bookies, or with an empty list. */
+    private Promise<List<Long>> survey() {
+        return Async.withTimeout(loop, SURVEY_TIMEOUT, "asking the bookies", metadata.surveyEpochs(ANY_STREAM))
+                .thenApply(StreamEpochs.Survey::versions)
+                .recover(TimeoutException.class, slow -> List.of());
+    }
+
+    private Promise<Boolean> flushIfChanged(List<Long> versions) {
+        if (versions.isEmpty()) {
+            return flushes.next();
         }
-    }
-
-    /** Returns whether a running proxy has started or has seen a change. One that has stopped or stalled has not. */
-    static boolean hasNewChanges(List<PingResult> before, List<PingResult> now) {
-        return now.stream()
-                .filter(response -> !response.equals(PingResult.REFUSED))
-                .anyMatch(response -> before.stream()
-                        .noneMatch(earlier -> earlier.instanceId().equals(response.instanceId())
-                                && earlier.changes() == response.changes()));
-    }
-
-    /**
-     * Returns whether the other proxies respond, but seem to have lost the metadata store too. If only this one had, they
-     * would see its registration end.
-     */
-    boolean isOutageShared() {
-        return isAlone()
-                ? metadata.areEventsInterrupted()
-                : (failing || metadata.areEventsInterrupted()) && !othersAdvance && !pingsFailing;
-    }
-
-    private Promise<Boolean> flushIfChanged(List<PingResult> responses) {
-        if (responses.size() == flushed.size()
-                && !hasNewChanges(flushed, responses)
-                && responses.stream().allMatch(response -> response.changes() > 0)) {
+        if (versions.equals(flushed)) {
             return loop.completed(true);
         }
         return flushes.next().thenApply(done -> {
-            flushed = responses;
+            flushed = versions;
             return done;
         });
     }

@@ -30,7 +30,8 @@ public final class ReadApis {
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
         OwnerCheck owners = new OwnerCheck(components);
-        HighWatermarks watermarks = new HighWatermarks(components, service, latest, owners);
+        OutageScope outages = new OutageScope(components, owners);
+        HighWatermarks watermarks = new HighWatermarks(components, service, latest, owners, outages);
         // The subscriptions end with the namespace.
         components.namespace().cache().subscribe(owners);
         components.namespace().cache().subscribe(watermarks);
@@ -48,6 +49,7 @@ public final class ReadApis {
                 latest,
                 watermarks,
                 owners,
+                outages,
                 service.reads(),
                 service.memory().responses(),
                 service.memory().readers(),
@@ -64,6 +66,9 @@ public final class ReadApis {
         });
         apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, watermarks, components));
         apis.add(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecordsHandler(streams, latest, service.streams()));
-        return owners::close;
+        return () -> {
+            outages.close();
+            owners.close();
+        };
     }
 }

@@ -55,6 +55,18 @@ class EpochCheckTest {
         }
     }
 
+    @Test
+    void aSurveyHasVersionsOnlyIfEveryBookieReportsOne() {
+        StreamEpochs one = new StreamEpochs(LONGER, List.of(4L), 1);
+        StreamEpochs other = new StreamEpochs(LONGER, List.of(4L), 2);
+
+        assertThat(new StreamEpochs.Survey(2, 2, List.of(other, one)).versions())
+                .containsExactly(1L, 2L);
+        assertThat(new StreamEpochs.Survey(3, 2, List.of(other, one)).versions())
+                .isEmpty();
+        assertThat(new StreamEpochs.Survey(2, 2, List.of(SAME, one)).versions()).isEmpty();
+    }
+
     /** Checks a stream in epoch 4, with three bookies. */
     private Result result(int responded, StreamEpochs... reports) {
         StreamEpochs.Survey survey = new StreamEpochs.Survey(3, responded, List.of(reports));

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fetches from a proxy that loses ZooKeeper, or a partition. */
@@ -216,11 +217,13 @@ class FetchOutageTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"direct writer", "proxy"})
-    void reportsNoOldEndAfterTheAppendOfAnUnknown(String writer) throws IOException {
+    @CsvSource({"direct writer, true", "proxy, true", "direct writer, false", "proxy, false"})
+    void reportsNoOldEndAfterTheAppendOfAnUnknown(String writer, boolean outageNoticed) throws IOException {
         assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
         relay.dropResponses(true);
-        awaitNoticedOutage();
+        if (outageNoticed) {
+            awaitNoticedOutage();
+        }
         assertThat(consumer.fetch("idle", 0).highWatermark()).isZero();
         if (writer.equals("proxy")) {
             ProxyProcess unknown = proxies.start(KafkaProxies.CONFIG, uri);
@@ -232,16 +235,17 @@ class FetchOutageTest {
             writeDirectly();
         }
 
+        assertThat(consumer.fetch("idle", 0).highWatermark()).isEqualTo(-1);
         assertThat(producer.listOffset("idle", ListOffsetsRequest.LATEST_TIMESTAMP)
                         .errorCode())
                 .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
-        assertThat(consumer.fetch("idle", 0).highWatermark()).isEqualTo(-1);
         endOutage();
         Awaiting.value("the record arrives", () -> offsets(consumer.fetch("idle", 0)), List.of(0L)::equals);
     }
 
-    @Test
-    void reportsNoOldEndAfterADirectWriterHasRolled() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reportsNoOldEndAfterADirectWriterHasRolled(boolean outageNoticed) throws IOException {
         startPeer(relayed);
         StreamWriter writer = direct.openWriter("idle").join();
         writer.append(LogRecord.of("value")).join();
@@ -249,7 +253,9 @@ class FetchOutageTest {
         relay.dropResponses(true);
         writer.roll().join();
         writer.append(LogRecord.of("value")).join();
-        awaitNoticedOutage();
+        if (outageNoticed) {
+            awaitNoticedOutage();
+        }
 
         assertThat(consumer.fetch("idle", 1).highWatermark()).isEqualTo(-1);
     }

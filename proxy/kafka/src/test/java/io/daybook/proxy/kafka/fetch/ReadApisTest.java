@@ -611,7 +611,8 @@ class ReadApisTest {
 
             relay.disconnect();
             String later = KafkaProxies.uniqueName();
-            namespace.create(later).join();
+            // The new segment makes the proxy flush its notifications.
+            append(create(namespace, later), 1);
             Awaiting.value("the proxy has reconnected", () -> error(consumer.fetch(later, 0)), Errors.NONE::equals);
             relay.dropResponses(true);
             try {

@@ -6,9 +6,9 @@ import io.daybook.proxy.owned.PingResult;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class OwnerCheckTest {
+class OutageScopeTest {
     private static boolean isNew(PingResult response) {
-        return OwnerCheck.hasNewChanges(List.of(new PingResult("a", false, 3)), List.of(response));
+        return OutageScope.hasNewChanges(List.of(new PingResult("a", false, 3)), List.of(response));
     }
 
     @Test
