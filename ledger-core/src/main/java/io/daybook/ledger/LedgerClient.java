@@ -214,7 +214,18 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
-     * Checks whether enough writable bookies for a new ledger are registered, and respond promptly.
+     * Creates a ledger like {@link #create(LedgerOptions)}, but needs only an ack quorum of writable bookies while others are
+     * unavailable. The ensemble may then be smaller, or contain unavailable bookies, whose copies are repaired later.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<LedgerWriter> createWithAckQuorum(LedgerOptions options) {
+        return create(options);
+    }
+
+    /**
+     * Checks whether enough writable bookies for {@link #createWithAckQuorum} are registered, and respond promptly.
      *
      * @hidden
      */

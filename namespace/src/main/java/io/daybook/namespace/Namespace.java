@@ -473,7 +473,7 @@ public interface Namespace extends AutoCloseable {
 
     /**
      * Checks whether there are enough bookies for a stream's next segment, which a new owner needs. The current owner
-     * can continue with fewer bookies, and without the metadata store. Fails with Deleted, or with Unavailable unless
+     * can continue without the metadata store. Fails with Deleted, or with Unavailable unless
      * the store responds promptly.
      *
      * @hidden

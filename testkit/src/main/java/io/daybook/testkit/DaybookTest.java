@@ -35,7 +35,7 @@ public @interface DaybookTest {
 
     /**
      * The number of bookies, from 1 to 100. A stream with the default configuration needs three. With four, it can
-     * still start new segments while one bookie is down.
+     * still store three copies while one bookie is down.
      *
      * @return the number of bookies
      */

@@ -6,6 +6,7 @@ import io.daybook.ledger.Replication;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Objects;
@@ -40,6 +41,27 @@ record EntryHolders(SortedMap<BookieId, BitSet> entries) {
                 .map(entry -> (int)
                         entries.values().stream().filter(ids -> ids.get(entry)).count())
                 .summaryStatistics();
+    }
+
+    /**
+     * Returns the quorums of {@code configured} with the ensemble size that needs the fewest fragments and repairs, or null if none fits.
+     * A segment has a smaller ensemble if it was opened while bookies were down.
+     */
+    @Nullable
+    Replication bestFit(Replication configured, long last) {
+        record Fit(Replication replication, int fragments, long missingCopies) {}
+        List<Fit> fits = new ArrayList<>();
+        for (int size = configured.ensemble(); size >= configured.writeQuorum(); size--) {
+            Replication candidate = new Replication(size, configured.writeQuorum(), configured.ackQuorum());
+            List<Fragment> fragments = fragments(candidate, last);
+            if (fragments != null) {
+                fits.add(new Fit(candidate, fragments.size(), missingCopies(fragments, candidate, last)));
+            }
+        }
+        return fits.stream()
+                .min(Comparator.comparingInt(Fit::fragments).thenComparingLong(Fit::missingCopies))
+                .map(Fit::replication)
+                .orElse(null);
     }
 
     /** Returns {@code likely} if it fits the entries up to {@code last}, and otherwise a replication that is derived from the copies. */

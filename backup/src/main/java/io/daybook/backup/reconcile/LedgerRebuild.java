@@ -141,9 +141,8 @@ final class LedgerRebuild {
             StreamConfig original = SegmentOrigins.config(label.origin());
             // Repairs leave extra copies behind, so the number of copies counts only if the ledger does not name its
             // replication.
-            replication = original != null && holders.fragments(original.replication(), last) != null
-                    ? original.replication()
-                    : holders.replication(options.replication(), last);
+            Replication fitting = original == null ? null : holders.bestFit(original.replication(), last);
+            replication = fitting != null ? fitting : holders.replication(options.replication(), last);
         } else if (holders.fragments(replication, last) == null) {
             return loop.completed(
                     unusable("the copies of segment %d do not fit replication %s".formatted(label.seq(), replication)));

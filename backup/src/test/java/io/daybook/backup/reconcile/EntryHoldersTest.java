@@ -32,6 +32,16 @@ class EntryHoldersTest {
         assertThat(holders.incomplete(fragments, replication, 99)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"3/3/2", "4/3/2", "5/3/2"})
+    void findsTheSizeOfAShrunkEnsemble(String text) {
+        Replication actual = Replication.parse(text);
+        write(actual, 0, 52, 9);
+        write(actual, 52, 100, 19);
+
+        assertThat(holders.bestFit(Replication.parse("5/3/2"), 99)).isEqualTo(actual);
+    }
+
     @Test
     void namesTheBookiesThatLackTheLastEntries() {
         write(Replication.DEFAULT, 0, 10, 3);

@@ -451,6 +451,11 @@ final class FragmentRepair {
         }
 
         @Override
+        public boolean readOnly(BookieId bookie) {
+            return client.candidates().readOnly().contains(bookie);
+        }
+
+        @Override
         public Choice replacements(Replication replication, List<BookieId> ensemble, List<Integer> slots) {
             return client.replacements(replication, ensemble, slots);
         }

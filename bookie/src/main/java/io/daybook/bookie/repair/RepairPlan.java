@@ -34,6 +34,8 @@ final class RepairPlan {
     interface Bookies {
         boolean registered(BookieId bookie);
 
+        boolean readOnly(BookieId bookie);
+
         /** Chooses a new bookie for each of {@code slots}, which are positions in the ensemble. */
         Choice replacements(Replication replication, List<BookieId> ensemble, List<Integer> slots);
 
@@ -184,11 +186,30 @@ final class RepairPlan {
                 fragment,
                 slot -> !vacant.contains(slot)
                         && (mayLackEntries(ensemble.get(slot)) || isHinted(fragment, lastEntry, slot)));
+        if (vacant.isEmpty() && avoidsRefill(fragment, lastEntry, incomplete)) {
+            return replace(fragment, lastEntry, incomplete, List.of());
+        }
         if (vacant.isEmpty()) {
             return incomplete.isEmpty()
                     ? spread(fragment, lastEntry)
                     : new Refill(fragment, lastEntry, incomplete, null);
         }
+        return replace(fragment, lastEntry, vacant, incomplete);
+    }
+
+    /** A read-only bookie may be full. It does not get the entries that it has refused while an ack quorum serves them. */
+    private boolean avoidsRefill(Fragment fragment, long lastEntry, List<Integer> incomplete) {
+        List<BookieId> ensemble = fragment.bookies();
+        return !incomplete.isEmpty()
+                && incomplete.size() < metadata.replication().absenceQuorum()
+                && ensemble.stream().allMatch(bookies::registered)
+                && incomplete.stream()
+                        .allMatch(slot -> bookies.readOnly(ensemble.get(slot))
+                                && isHinted(fragment, lastEntry, slot)
+                                && !hasReason(request, ensemble.get(slot), RepairReason.DAMAGED));
+    }
+
+    private @Nullable Step replace(Fragment fragment, long lastEntry, List<Integer> vacant, List<Integer> incomplete) {
         // Replace bookies before refilling others, because a bookie that needs a refill may be down as well.
         SortedMap<Integer, BookieId> replacements = new TreeMap<>();
         Choice choice = chooseReplacements(fragment, vacant, replacements);
@@ -218,8 +239,8 @@ final class RepairPlan {
         if (!lost.isEmpty()) {
             Choice choice = chooseReplacements(fragment, lost, new TreeMap<>());
             if (!choice.complete()) {
-                // Do not fence the writer. It can continue without the lost bookie, but after a fence it would find too
-                // few bookies for a new ledger.
+                // Do not fence the writer. It can continue without the lost bookie, but a new ledger would not have
+                // more copies.
                 obstacles.add("no bookie can replace the lost one in the open fragment: " + choice.explained());
                 return null;
             }

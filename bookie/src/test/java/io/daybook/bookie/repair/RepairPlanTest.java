@@ -46,6 +46,11 @@ final class RepairPlanTest {
             CLOSED      | c:gone               | abcd       |                           | Refill 0-9 [2]
             CLOSED      | d:incomplete         | abcd       |                           | Refill 10-19 [2]
             CLOSED      | d:incomplete         | abce       |                           | Refill 10-19 [2]
+            CLOSED      | b:incomplete         | abcd       | full=b hint=b             | Replace 0-9 {1=d} completes
+            CLOSED      | b:incomplete         | abc        | full=b hint=b complete=10 | Blocked
+            CLOSED      | b:incomplete         | bc         | full=b hint=b             | Refill 0-9 [1]
+            CLOSED      | b:incomplete         | abc        | full=b                    | Refill 0-9 [1]
+            CLOSED      | c:incomplete         | abc        | full=b hint=b             | Refill 0-9 [1, 2]
             CLOSED      | d:damaged            | abcd       |                           | Refill 10-19 [2]
             CLOSED      | e:incomplete         | abcde      |                           | Done
             CLOSED      | e:incomplete         | abcde      | hint=b                    | Refill 0-9 [1]
@@ -84,7 +89,7 @@ final class RepairPlanTest {
                 new RepairPlan.Request(missing(mark), hints, bookies(facts, "staying")),
                 new RepairPlan.Progress(
                         numbers(facts, "complete"), obstacles, facts.contains("checked"), bookies(facts, "suspect")),
-                new FixedBookies(ensemble(registered), bookies(facts, "better")),
+                new FixedBookies(ensemble(registered), bookies(facts, "better"), bookies(facts, "full")),
                 facts.contains("inactive"));
 
         assertThat(describe(step)).isEqualTo(expected);
@@ -168,7 +173,13 @@ final class RepairPlanTest {
     }
 
     /** Chooses registered bookies in alphabetical order. */
-    private record FixedBookies(List<BookieId> up, Set<BookieId> better) implements RepairPlan.Bookies {
+    private record FixedBookies(List<BookieId> up, Set<BookieId> better, Set<BookieId> full)
+            implements RepairPlan.Bookies {
+        @Override
+        public boolean readOnly(BookieId bookie) {
+            return full.contains(bookie);
+        }
+
         @Override
         public boolean registered(BookieId bookie) {
             return up.contains(bookie);

@@ -57,23 +57,11 @@ final class DecommissionCommand extends SingleBookieCommand {
         Loop loop = access.clientLoop().loop();
         Versioned<Cookie> cookie = requireDownAndReadCookie(access, bookie);
         Drain drain = new Drain(access, bookie);
-        Drain.Remaining left = drain.step(true).join();
-        if (left.ledgers() > 0) {
-            LedgerOwners owners = new LedgerOwners(access);
-            String examples = drain.pending().join().stream()
-                    .map(pending ->
-                            owners.find(pending.ledger(), pending.metadata()).describe(pending.ledger()))
-                    .collect(Collectors.joining(", "));
-            throw new CommandFailure(
-                    ExitCode.REFUSED,
-                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' re-replicates them first"
-                            .formatted(left.ledgers(), bookie, examples, bookie));
-        }
-        if (!left.certain()) {
-            throw OtherCopiesCheck.unreadableMetadata(bookie);
-        }
+        requireUnused(access, bookie, drain);
         if (verify) {
             OtherCopiesCheck.verifyCluster(access, bookie, output);
+            // While too few bookies are writable, new segments can name one that is down.
+            requireUnused(access, bookie, drain);
         }
         // Check again that the bookie is down, since it may have been started during the verification.
         requireDownAndReadCookie(access, bookie);
@@ -91,6 +79,24 @@ final class DecommissionCommand extends SingleBookieCommand {
                     .update(bookie, before -> OperatorCommands.NONE, loop)
                     .join();
             System.err.printf("bookie %s is decommissioned; its directories may be deleted%n", bookie);
+        }
+    }
+
+    private static void requireUnused(RepairAccess access, BookieId bookie, Drain drain) {
+        Drain.Remaining left = drain.step(true).join();
+        if (left.ledgers() > 0) {
+            LedgerOwners owners = new LedgerOwners(access);
+            String examples = drain.pending().join().stream()
+                    .map(pending ->
+                            owners.find(pending.ledger(), pending.metadata()).describe(pending.ledger()))
+                    .collect(Collectors.joining(", "));
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "%d ledgers still need bookie %s, such as %s; 'daybook bookie replace %s' re-replicates them first"
+                            .formatted(left.ledgers(), bookie, examples, bookie));
+        }
+        if (!left.certain()) {
+            throw OtherCopiesCheck.unreadableMetadata(bookie);
         }
     }
 

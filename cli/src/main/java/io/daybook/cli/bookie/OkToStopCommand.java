@@ -107,7 +107,7 @@ final class OkToStopCommand extends SingleBookieCommand {
         List<Reason> reasons =
                 verdict.obstacles().stream().map(OkToStopCommand::reason).toList();
         String warning = verdict.ok() && verdict.writableAfter() < verdict.ensemble()
-                ? "new ledgers need %d writable bookies, and there are %d without bookie %s. Open segments continue, but appends to a stream without an open writer stall until the bookie is back, and fail after client.stream.repair-give-up. Keep the stop short, or add a bookie."
+                ? "new ledgers need %d writable bookies, and there are %d without bookie %s. Streams continue if an ack quorum is writable, but applications cannot create ledgers until the bookie is back. Keep the stop short, or add a bookie."
                         .formatted(verdict.ensemble(), verdict.writableAfter(), bookie)
                 : null;
         String text = verdict.ok()

@@ -35,6 +35,7 @@ import io.daybook.ledger.session.ClientPromise;
 import io.daybook.ledger.session.Ensemble;
 import io.daybook.ledger.session.EntryLimit;
 import io.daybook.ledger.session.EpochSurvey;
+import io.daybook.ledger.session.FirstEnsemble;
 import io.daybook.ledger.session.MetadataFailures;
 import io.daybook.ledger.session.ReachabilityCheck;
 import io.daybook.ledger.write.QuorumWriter;
@@ -113,7 +114,12 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerWriter> create(LedgerOptions options) {
-        return create(options, metadata::create);
+        return create(options, false, metadata::create);
+    }
+
+    @Override
+    public CompletableFuture<LedgerWriter> createWithAckQuorum(LedgerOptions options) {
+        return create(options, true, metadata::create);
     }
 
     @Override
@@ -121,6 +127,7 @@ final class QuorumLedgerClient implements LedgerClient {
         metadata.checkStorable(Objects.requireNonNull(ledger, "the ledger id must not be null"));
         return create(
                 options,
+                false,
                 (initial, loop) -> metadata.create(ledger, initial, loop).thenApply(created -> {
                     if (created == null) {
                         throw new LedgerException.IdInUse(
@@ -132,7 +139,7 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     private CompletableFuture<LedgerWriter> create(
-            LedgerOptions options, BiFunction<LedgerMetadata, Loop, Promise<NewLedger>> store) {
+            LedgerOptions options, boolean mayDegrade, BiFunction<LedgerMetadata, Loop, Promise<NewLedger>> store) {
         Objects.requireNonNull(options, "options must not be null; use LedgerOptions.ORDERED or LedgerOptions.DEFAULT");
         Check.argument(
                 options.replication().ensemble() <= Ensemble.SLOTS_MAX,
@@ -148,33 +155,26 @@ final class QuorumLedgerClient implements LedgerClient {
                 throw new LedgerException.MetadataFailed(
                         Outcome.NOT_APPLIED, "no ledger was created: " + replacement.getMessage(), replacement);
             }
-            Choice choice = clientLoop.newEnsemble(options.replication());
-            if (!choice.complete()) {
-                result.completeExceptionally(new LedgerException.NotEnoughBookies(
-                        Outcome.NOT_APPLIED,
-                        "no ledger was created: replication %s needs %d bookies, %s; start more bookies or use a smaller ensemble%s"
-                                .formatted(
-                                        options.replication(),
-                                        options.replication().ensemble(),
-                                        choice.explained(),
-                                        FullDiskAdvice.suffixFor(choice.explained())),
-                        null));
-                return;
-            }
-            LedgerMetadata initial = LedgerMetadata.open(
-                    options.replication(),
-                    options.digestType(),
-                    options.password(),
-                    choice.bookies(),
-                    first.clock().millis(),
-                    0,
-                    options.custom());
-            Futures.whenDone(store.apply(initial, first), first, (created, failure) -> {
+            Promise<NewLedger> stored = chooseEnsemble(clientLoop, options.replication(), mayDegrade)
+                    .thenCompose(ensemble -> store.apply(
+                            LedgerMetadata.open(
+                                    ensemble.replication(),
+                                    options.digestType(),
+                                    options.password(),
+                                    ensemble.bookies(),
+                                    first.clock().millis(),
+                                    0,
+                                    options.custom()),
+                            first));
+            Futures.whenDone(stored, first, (created, failure) -> {
                 if (created == null) {
                     result.completeExceptionally(asLedgerException("no ledger was created", failure));
                     return;
                 }
-                LOG.info("ledger={} created on {}", created.id(), choice.bookies());
+                LOG.info(
+                        "ledger={} created on {}",
+                        created.id(),
+                        created.record().value().lastFragment().bookies());
                 Loop owner = options.loop() != null
                         ? options.loop()
                         : loops.of(created.id().value());
@@ -184,6 +184,31 @@ final class QuorumLedgerClient implements LedgerClient {
                                 promise.complete(QuorumWriter.open(created, options, ownerClientLoop)));
                 Futures.whenDone(opened, first, (writer, openFailure) -> deliver(writer, openFailure, result));
             });
+        });
+    }
+
+    private Promise<FirstEnsemble> chooseEnsemble(ClientLoop clientLoop, Replication replication, boolean mayDegrade) {
+        Choice choice = clientLoop.newEnsemble(replication);
+        if (choice.complete()) {
+            return clientLoop.loop().completed(new FirstEnsemble(replication, choice.bookies()));
+        }
+        LedgerException tooFew = new LedgerException.NotEnoughBookies(
+                Outcome.NOT_APPLIED,
+                "no ledger was created: replication %s needs %d bookies, %s; start more bookies or use a smaller ensemble%s"
+                        .formatted(
+                                replication,
+                                replication.ensemble(),
+                                choice.explained(),
+                                FullDiskAdvice.suffixFor(choice.explained())),
+                null);
+        if (!mayDegrade) {
+            return clientLoop.loop().failed(tooFew);
+        }
+        return FirstEnsemble.degraded(replication, clientLoop, registry).thenApply(ensemble -> {
+            if (ensemble == null) {
+                throw tooFew;
+            }
+            return ensemble;
         });
     }
 
@@ -362,12 +387,19 @@ final class QuorumLedgerClient implements LedgerClient {
     public CompletableFuture<Boolean> canCreate(Replication replication) {
         Objects.requireNonNull(replication, "the replication must not be null");
         return runOn(loops.of(0), (clientLoop, result) -> {
-            if (replication.ensemble() <= Ensemble.SLOTS_MAX
-                    && clientLoop.newEnsemble(replication).complete()) {
-                new ReachabilityCheck(clientLoop, result).start(replication.ensemble());
-            } else {
+            if (replication.ensemble() > Ensemble.SLOTS_MAX) {
                 result.complete(false);
+                return;
             }
+            chooseEnsemble(clientLoop, replication, true)
+                    .onComplete(
+                            ensemble -> new ReachabilityCheck(clientLoop, result)
+                                    .start(ensemble.responsesNeeded(
+                                            clientLoop.candidates().writable().size())),
+                            failure -> {
+                                LOG.debug("no ensemble can be chosen: {}", failure.getMessage());
+                                result.complete(false);
+                            });
         });
     }
 

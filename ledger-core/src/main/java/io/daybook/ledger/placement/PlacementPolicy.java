@@ -37,4 +37,9 @@ public interface PlacementPolicy {
             List<Integer> slots,
             Candidates candidates,
             Map<BookieId, String> excluded);
+
+    /** Returns the number of failure domains below which a write set is refused. */
+    default int requiredSpread(Replication replication) {
+        return 1;
+    }
 }

@@ -211,8 +211,9 @@ public final class SpreadPlacement implements PlacementPolicy {
         return minimumSpreads;
     }
 
-    private int requiredSpread(Replication replication) {
-        return Math.min(minimum, replication.writeQuorum());
+    @Override
+    public int requiredSpread(Replication replication) {
+        return strictness == Strictness.REQUIRE ? Math.min(minimum, replication.writeQuorum()) : 1;
     }
 
     private int spans(Replication replication, List<BookieId> members, int start, Topology topology) {

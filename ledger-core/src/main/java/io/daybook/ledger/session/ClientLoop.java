@@ -70,6 +70,8 @@ public final class ClientLoop {
     private final AddBatcher batcher;
     private final Set<Handle> handles = new LinkedHashSet<>();
     private final Promise<Void> handlesClosed;
+    // The bookies that have stopped being writable, latest first.
+    private List<BookieId> formerlyWritable = List.of();
     private Membership lastMembership;
     private boolean metadataSuspended;
     // When the last suspension of the metadata session ended.
@@ -237,6 +239,14 @@ public final class ClientLoop {
         return choice.complete() ? choice : preferResponsive(Map.of(), choose);
     }
 
+    List<BookieId> formerlyWritable() {
+        return formerlyWritable;
+    }
+
+    int requiredSpread(Replication replication) {
+        return placement.requiredSpread(replication);
+    }
+
     /** Chooses replacements for the ensemble positions whose bookies failed, excluding quarantined bookies (R46). */
     public Choice replacements(Replication replication, List<BookieId> members, List<Integer> slots) {
         return replacements(replication, members, slots, quarantined -> false);
@@ -308,6 +318,10 @@ public final class ClientLoop {
                     slowBookies.release(bookie);
                     bookies().onRegistered(bookie);
                 });
+        formerlyWritable = Stream.concat(lastMembership.writable().keySet().stream(), formerlyWritable.stream())
+                .filter(bookie -> !now.writable().containsKey(bookie))
+                .limit(Ensemble.SLOTS_MAX)
+                .toList();
         lastMembership = now;
         new ArrayList<>(handles).forEach(Handle::onMembership);
     }

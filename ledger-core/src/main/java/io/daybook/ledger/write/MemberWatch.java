@@ -2,9 +2,9 @@ package io.daybook.ledger.write;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.repair.AuditState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -59,9 +59,9 @@ final class MemberWatch {
 
     /**
      * The incarnation of each member when the last fragment began. A bookie gets a new incarnation when it has lost
-     * data.
+     * data. Any loss counts for a member that was not registered then.
      */
-    private final Map<BookieId, String> incarnations = new TreeMap<>();
+    private final Map<BookieId, Long> incarnations = new TreeMap<>();
 
     /** The bookies that have failed while the LAC was {@link #failuresLac}. */
     private final Map<BookieId, Failure> failures = new TreeMap<>();
@@ -91,9 +91,9 @@ final class MemberWatch {
         incarnations.keySet().retainAll(members());
         for (BookieId member : members()) {
             RegisteredBookie registered = membership.get().find(member);
-            if (registered != null) {
-                incarnations.putIfAbsent(member, incarnation(registered));
-            } else if (hasFailed(member)) {
+            incarnations.putIfAbsent(
+                    member, registered == null ? AuditState.FIRST_INCARNATION : AuditState.incarnationOf(registered));
+            if (registered == null && hasFailed(member)) {
                 seenUnregistered.add(member);
             }
         }
@@ -230,11 +230,7 @@ final class MemberWatch {
 
     private boolean lostData(BookieId member) {
         RegisteredBookie registered = membership.get().find(member);
-        String before = incarnations.get(member);
-        return registered != null && before != null && !before.equals(incarnation(registered));
-    }
-
-    private static String incarnation(RegisteredBookie bookie) {
-        return bookie.properties().getOrDefault(BookieServiceInfo.INCARNATION, "");
+        Long before = incarnations.get(member);
+        return registered != null && before != null && before != AuditState.incarnationOf(registered);
     }
 }

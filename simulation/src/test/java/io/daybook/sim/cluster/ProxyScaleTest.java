@@ -112,8 +112,10 @@ class ProxyScaleTest {
         restarted.node().kill();
         world.runFor(Duration.ofSeconds(30));
         write("s", 10);
-        List<SimNode> failing =
-                cluster.bookies().stream().skip(2).map(ClusterBookie::node).toList();
+        List<SimNode> failing = cluster.bookies().stream()
+                .skip(outage.equals("dead bookies") ? 1 : 2)
+                .map(ClusterBookie::node)
+                .toList();
         restarted.node().restart();
         world.runFor(Duration.ofSeconds(1));
 

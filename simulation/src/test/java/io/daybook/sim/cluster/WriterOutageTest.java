@@ -269,16 +269,15 @@ class WriterOutageTest {
     }
 
     @Test
-    void keepsAStreamThatADirectWriterCouldNotAppendTo() {
+    void givesAStreamToADirectWriterOnlyIfAnAckQuorumResponds() {
         ownAtProxy();
-        cluster.bookies().get(0).node().kill();
+        cluster.bookies().subList(0, 2).forEach(bookie -> bookie.node().kill());
         world.runFor(Duration.ofSeconds(2));
-
         assertThatThrownBy(() -> world.await(client.openWriter("s"))).isInstanceOf(StreamException.Owned.class);
-        within(RECONNECT, appendAtProxy(1));
 
         cluster.bookies().get(0).node().restart();
         world.runFor(Duration.ofSeconds(30));
+        within(RECONNECT, appendAtProxy(1));
         open(WriterOptions.DEFAULT);
     }
 
@@ -312,7 +311,31 @@ class WriterOutageTest {
                     .containsExactly(List.of(writer.epoch(), StreamEpochs.NONE));
         }
         world.runFor(RECONNECT);
-        assertThat(world.await(client.cache().surveyEpochs(streams)).reports()).hasSize(3);
+        List<Long> versions = world.await(client.cache().surveyEpochs(streams)).versions();
+        world.await(writer.append(RECORD));
+        assertThat(world.await(client.cache().surveyEpochs(streams)).versions())
+                .hasSize(3)
+                .isEqualTo(versions);
+    }
+
+    @Test
+    void changesTheVersionsOfTheBookiesByStartingAPreparedSegment() {
+        world.await(client.configure(
+                "s",
+                config ->
+                        config.toBuilder().segmentAgeMax(Duration.ofMinutes(2)).build()));
+        StreamWriter writer = open(WriterOptions.DEFAULT);
+        List<StreamId> streams = List.of(writer.stream());
+        world.runFor(Duration.ofSeconds(70));
+        world.metadata().outage(true);
+        List<Long> prepared = world.await(client.cache().surveyEpochs(streams)).versions();
+
+        world.runFor(Duration.ofMinutes(1));
+        within(RECONNECT, writer.append(RECORD));
+
+        assertThat(world.await(client.cache().surveyEpochs(streams)).versions())
+                .hasSameSizeAs(prepared)
+                .isNotEqualTo(prepared);
     }
 
     private StreamWriter open(WriterOptions options) {

@@ -183,7 +183,7 @@ public final class SegmentLedgers {
                         env.mutations().epoch())
                 .withLoop(loop);
         Promise<Successor> created = loop.promise();
-        Futures.whenDone(env.ledgers().create(ledgerOptions), loop, (ledger, failure) -> {
+        Futures.whenDone(env.ledgers().createWithAckQuorum(ledgerOptions), loop, (ledger, failure) -> {
             if (ledger == null) {
                 created.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
             } else if (stopped) {
