@@ -80,7 +80,9 @@ final class ClusterHealth {
             String sentence = "%s writable, but new ledgers with the default replication need %d."
                     .formatted(subject, DEFAULT_ENSEMBLE_SIZE);
             findings.add(Finding.of(CRITICAL, "few-writable", sentence)
-                    .withAdvice("Start more bookies, or free disk space on the read-only ones.", ""));
+                    .withAdvice(
+                            "Start more bookies, or make the read-only ones writable. Streams need only their ack quorum.",
+                            ""));
         }
     }
 

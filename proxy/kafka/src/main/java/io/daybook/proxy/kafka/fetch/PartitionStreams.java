@@ -66,6 +66,12 @@ final class PartitionStreams {
         return brokers.leader(partition.stream().name(), partition.owner()).equals(Optional.of(brokers.self()));
     }
 
+    boolean isLedByAnotherBroker(Topic.Partition partition) {
+        return brokers.leader(partition.stream().name(), partition.owner())
+                .filter(leader -> !leader.equals(brokers.self()))
+                .isPresent();
+    }
+
     boolean isOwnedByAnotherBroker(Topic.Partition partition) {
         return brokers.at(partition.owner())
                 .filter(owner -> !owner.equals(brokers.self()))

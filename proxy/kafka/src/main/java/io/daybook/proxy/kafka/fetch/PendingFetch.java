@@ -241,11 +241,14 @@ final class PendingFetch {
         }
     }
 
-    /** Sends a consumer that has come to the leader on to a new owner. If it stays, its next fetch is served. */
+    /** Sends a consumer that has come to the leader on to a new one. If it stays, its next fetch is served. */
     private void redirectIfMoved(Slot slot, Topic.Partition partition) {
         PartitionReader reader = Objects.requireNonNull(slot.reader);
         if (reader.wasLeader()) {
-            if (components.streams().isOwnedByAnotherBroker(partition)) {
+            // A leader that is not the owner needs the metadata store to start reading.
+            if (components.outages().isShared()
+                    ? components.streams().isOwnedByAnotherBroker(partition)
+                    : components.streams().isLedByAnotherBroker(partition)) {
                 refuse(slot, Errors.NOT_LEADER_OR_FOLLOWER);
             }
         } else if (components.streams().isLeader(partition)) {

@@ -19,6 +19,7 @@ import io.daybook.stream.WriterOptions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -122,6 +123,24 @@ class FetchOutageTest {
                 () -> consumer.fetch("busy", 1).errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code());
         assertThat(offsets(consumer.fetch("busy", 0))).containsExactly(0L);
         assertThat(offsets(producer.fetch("busy", 0))).containsExactly(0L);
+    }
+
+    /** New consumers go to the leader, which can serve them during an outage only if it knows the partition. */
+    @Test
+    void sendsAConsumerToTheNewLeaderOfAPartitionWithoutAnOwner() throws IOException {
+        List<String> topics = IntStream.range(0, 30)
+                .mapToObj(i -> direct.create("idle-" + i).join().name())
+                .toList();
+        Awaiting.until(
+                "all are fetched",
+                () -> consumer.fetch(fetchOf(topics)).stream().allMatch(result -> result.highWatermark() == 0));
+
+        startPeer(uri);
+
+        Awaiting.until(
+                "the consumer is redirected",
+                () -> consumer.fetch(fetchOf(topics)).stream()
+                        .anyMatch(result -> result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()));
     }
 
     @Test
