@@ -52,7 +52,12 @@ final class OutageScope implements AutoCloseable {
 
     /** Returns whether the other proxies, if any, respond but seem to have lost the metadata store too. */
     boolean isShared() {
-        return isOutageSuspected() && !othersAdvance && !pingsFailing;
+        return mayBeShared() && !pingsFailing;
+    }
+
+    /** Returns whether this proxy seems to have lost the metadata store, and no other is known to have it. */
+    boolean mayBeShared() {
+        return isOutageSuspected() && !othersAdvance;
     }
 
     private boolean isOutageSuspected() {

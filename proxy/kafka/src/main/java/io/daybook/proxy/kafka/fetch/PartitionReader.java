@@ -95,6 +95,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private boolean awaitsPosition;
     private boolean servedInTurn;
     private boolean wasLeader;
+    private long leaderCheckSecond;
     private boolean createTimeOnly;
 
     /** A follower of the stream, and the state of its reads. */
@@ -421,6 +422,14 @@ final class PartitionReader implements CatchUpTurns.Holder {
     /** Reports that this proxy is the partition's leader. */
     void onLeading() {
         wasLeader = true;
+    }
+
+    /** Returns true at most once a second, because ranking the proxies is too costly for every fetch. */
+    boolean startLeaderCheck(long nowNanos) {
+        long second = TimeUnit.NANOSECONDS.toSeconds(nowNanos);
+        boolean due = second != leaderCheckSecond;
+        leaderCheckSecond = second;
+        return due;
     }
 
     /** Returns whether this proxy has been the leader while the connection fetched the partition. */

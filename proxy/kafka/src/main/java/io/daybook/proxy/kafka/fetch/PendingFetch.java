@@ -246,9 +246,10 @@ final class PendingFetch {
         PartitionReader reader = Objects.requireNonNull(slot.reader);
         if (reader.wasLeader()) {
             // A leader that is not the owner needs the metadata store to start reading.
-            if (components.outages().isShared()
-                    ? components.streams().isOwnedByAnotherBroker(partition)
-                    : components.streams().isLedByAnotherBroker(partition)) {
+            if (components.streams().isOwnedByAnotherBroker(partition)
+                    || (!components.outages().mayBeShared()
+                            && reader.startLeaderCheck(components.clock().nanos())
+                            && components.streams().isLedByAnotherBroker(partition))) {
                 refuse(slot, Errors.NOT_LEADER_OR_FOLLOWER);
             }
         } else if (components.streams().isLeader(partition)) {
