@@ -13,6 +13,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteBufferSerializer;
@@ -51,7 +53,10 @@ final class ClientSteps {
                 }
             }
         });
-        partition.append(records);
+        partition.append(
+                records,
+                MemoryRecords.withRecords(Compression.of(codec).build(), records.toArray(SimpleRecord[]::new))
+                        .sizeInBytes());
     }
 
     /** Reads a topic from the group's offsets to its end, and commits. */

@@ -3,6 +3,8 @@ package io.daybook.differential;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -22,6 +24,8 @@ final class PartitionModel {
     final List<ProduceSteps.SentBatch> retriable = new ArrayList<>();
 
     private final List<SimpleRecord> records = new ArrayList<>();
+    // By how much a codec has enlarged an incompressible batch beyond its estimate, by the last offset of the batch.
+    private final NavigableMap<Integer, Long> excessBytes = new TreeMap<>();
     private long largestBatchBytes;
 
     PartitionModel(String topic, int index, Map<String, String> configs) {
@@ -35,9 +39,10 @@ final class PartitionModel {
         return records.size();
     }
 
-    void append(List<SimpleRecord> batch) {
+    void append(List<SimpleRecord> batch, int encodedBytes) {
         int base = end();
         records.addAll(batch);
+        excessBytes.put(end() - 1, Math.max(0, encodedBytes - bytesFrom(base)));
         largestBatchBytes = Math.max(largestBatchBytes, bytesFrom(base));
     }
 
@@ -47,11 +52,15 @@ final class PartitionModel {
 
     /** Returns an upper bound on the encoded size of the records from {@code offset} on. */
     long bytesFrom(int offset) {
-        return records.stream()
-                .skip(Math.max(0, offset))
-                .mapToLong(sent -> RECORD_OVERHEAD_BYTES
-                        + (sent.value() == null ? 0 : sent.value().remaining()))
+        long excess = excessBytes.tailMap(offset).values().stream()
+                .mapToLong(Long::longValue)
                 .sum();
+        return excess
+                + records.stream()
+                        .skip(Math.max(0, offset))
+                        .mapToLong(sent -> RECORD_OVERHEAD_BYTES
+                                + (sent.value() == null ? 0 : sent.value().remaining()))
+                        .sum();
     }
 
     /** Returns whether {@code fetched} is the record that was acknowledged at {@code offset}. */

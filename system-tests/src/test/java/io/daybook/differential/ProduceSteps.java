@@ -135,7 +135,7 @@ final class ProduceSteps {
         for (SentBatch batch : batches) {
             PartitionModel partition = batch.partition();
             if (result.get(partition.id + " offset").equals(Integer.toString(partition.end()))) {
-                partition.append(batch.records());
+                partition.append(batch.records(), batch.encode(0).sizeInBytes());
                 if (batch.sequence() != NO_SEQUENCE) {
                     partition.producerEpoch = (short) batch.epoch();
                     partition.nextSequence = batch.sequence() + batch.records().size();
