@@ -124,7 +124,11 @@ class ProxyCommandsTest {
             daybook.create("wide", StreamConfig.DEFAULT.withReplication(Replication.parse("5/5/3")));
             StreamWriter writer = daybook.async().openWriter("wide").join();
             writer.append(LogRecord.of("x"));
-            Awaiting.until("the cause is logged", () -> logged.toString(UTF_8).contains("needs 5 bookies"));
+            Awaiting.until(
+                    "the cause is logged",
+                    () -> logged.toString(UTF_8)
+                            .lines()
+                            .anyMatch(line -> line.contains("stream=wide") && line.contains("needs 5 bookies")));
             writer.abort();
         } finally {
             System.setErr(log);
