@@ -44,6 +44,18 @@ record EntryHolders(SortedMap<BookieId, BitSet> entries) {
     }
 
     /**
+     * Returns whether the ledger looks partly deleted: no entry has all its copies, and more bookies have no entry than
+     * a writer can do without, or an ack quorum of them.
+     *
+     * @param unreliable the number of bookies that are missing or have lost data, and may have had every entry
+     */
+    boolean isDepleted(Replication replication, long unreliable) {
+        long without = entries.values().stream().filter(BitSet::isEmpty).count();
+        return copies().getMax() + unreliable < replication.writeQuorum()
+                && without - unreliable >= Math.min(replication.ackQuorum(), replication.absenceQuorum());
+    }
+
+    /**
      * Returns the quorums of {@code configured} with the ensemble size that needs the fewest fragments and repairs, or null if none fits.
      * A segment has a smaller ensemble if it was opened while bookies were down.
      */

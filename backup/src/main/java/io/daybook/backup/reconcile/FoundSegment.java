@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param ends the entries at which the ledger may have ended, in ascending order: from the last entry that is known to
  *     be acknowledged to the last one that follows it without a gap. Empty if no entry is usable
  * @param defect which acknowledged entry is missing, or null
- * @param depleted whether no entry has all its copies, as when some bookies have deleted the ledger
+ * @param depleted whether some bookies seem to have deleted the ledger
  */
 record FoundSegment(
         LedgerId ledger,

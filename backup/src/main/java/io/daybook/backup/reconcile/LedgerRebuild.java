@@ -183,7 +183,7 @@ final class LedgerRebuild {
     }
 
     private boolean isDepleted() {
-        return holders.copies().getMax() < replication.writeQuorum();
+        return holders.isDepleted(replication, probe.unreliableBookies());
     }
 
     /** Reads an entry. Completes with null if it is unreadable, or belongs to another segment. */

@@ -130,6 +130,26 @@ class ChainPlanTest {
     }
 
     @Test
+    void keepsASegmentWithoutThirdCopiesIfItsSuccessorMayBeLost() {
+        FoundSegment twoCopies = new FoundSegment(
+                new LedgerId(10),
+                1,
+                1,
+                stream.segments().get(0),
+                ReplacementLabel.getDefaultInstance(),
+                0,
+                end(0, 0, Marker.NONE),
+                List.of(end(2, 5, Marker.ROLL)),
+                null,
+                true);
+
+        ChainPlan plan = plan(DISKS_LOST, twoCopies, written(12, 3, 1, 8, 9));
+
+        assertThat(links(plan)).containsExactly("10:0-5", "lost:5-8", "12:8-9");
+        assertThat(plan.losses()).contains("no bookie has the offsets 5 to 7, before segment 3");
+    }
+
+    @Test
     void reportsNoLossForTheRemainsOfASegmentThatEndedEmpty() {
         FoundSegment remains = new FoundSegment(
                 new LedgerId(11),

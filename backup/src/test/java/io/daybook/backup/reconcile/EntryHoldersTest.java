@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class EntryHoldersTest {
@@ -40,6 +41,23 @@ class EntryHoldersTest {
         write(actual, 52, 100, 19);
 
         assertThat(holders.bestFit(Replication.parse("5/3/2"), 99)).isEqualTo(actual);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3, 2, 0, false",
+        "3, 1, 1, false",
+        "5, 2, 1, false",
+        "5, 3, 0, false",
+        "3, 1, 0, true",
+        "5, 2, 0, true",
+        "5, 1, 1, true"
+    })
+    void tellsADeletionFromABookieThatWasDown(int bookies, int copies, int unreliable, boolean depleted) {
+        IntStream.rangeClosed(1, bookies).forEach(number -> entries.put(new BookieId("b" + number), new BitSet()));
+        write(new Replication(copies, copies, 1), 0, 10, copies);
+
+        assertThat(holders.isDepleted(Replication.DEFAULT, unreliable)).isEqualTo(depleted);
     }
 
     @Test
