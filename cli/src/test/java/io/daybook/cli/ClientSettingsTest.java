@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.server.BookieConfig;
@@ -9,11 +10,15 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.LedgerClients;
+import io.daybook.ledger.placement.PlacementConfig;
+import io.daybook.ledger.placement.SpreadPlacement.Strictness;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.stream.LogRecord;
@@ -25,9 +30,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
@@ -36,6 +43,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Checks that client settings take effect, using the placement policy as the example.
@@ -152,6 +161,29 @@ class ClientSettingsTest {
         try (Namespace namespace = Namespaces.connect(uri).join()) {
             for (int i = 0; i < LEDGERS; i++) {
                 assertSpread(namespace.describe("file-" + i).join());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"r1 r2 r3, 2, true", "r1 r1 r2, 2, false", "r1 r2 r3, 3, false"})
+    void requiresTheSpreadOfASegmentWithoutItsThirdBookie(String racks, int minimum, boolean opens) {
+        Iterator<String> rack = List.of(racks.split(" ")).iterator();
+        ClientConfig config = ClientConfig.DEFAULT.withPlacement(
+                new PlacementConfig(PlacementConfig.Policy.RACK_AWARE, Strictness.REQUIRE, minimum));
+        try (EmbeddedBookies three = EmbeddedBookies.start(
+                EmbeddedBookies.Options.of(3).tuned(chosen -> labelled(chosen, "rack=" + rack.next())))) {
+            three.stop(2);
+            try (LedgerClient client =
+                    LedgerClients.connect(three.uri().toString(), config).join()) {
+                CompletableFuture<LedgerWriter> created = client.createWithAckQuorum(LedgerOptions.DEFAULT);
+
+                if (opens) {
+                    assertThat(created.join().metadata().lastFragment().bookies())
+                            .hasSize(3);
+                } else {
+                    assertThatThrownBy(created::join).hasCauseInstanceOf(LedgerException.NotEnoughBookies.class);
+                }
             }
         }
     }

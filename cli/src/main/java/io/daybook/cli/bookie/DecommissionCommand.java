@@ -18,6 +18,7 @@ import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.ledger.metadata.identity.OperatorCommands;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -54,12 +55,18 @@ final class DecommissionCommand extends SingleBookieCommand {
      */
     static void decommission(
             RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
+        decommission(
+                access, bookie, verify ? () -> OtherCopiesCheck.verifyCluster(access, bookie, output) : null, dryRun);
+    }
+
+    static void decommission(
+            RepairAccess access, BookieId bookie, @Nullable Runnable verification, DryRunOptions dryRun) {
         Loop loop = access.clientLoop().loop();
         Versioned<Cookie> cookie = requireDownAndReadCookie(access, bookie);
         Drain drain = new Drain(access, bookie);
         requireUnused(access, bookie, drain);
-        if (verify) {
-            OtherCopiesCheck.verifyCluster(access, bookie, output);
+        if (verification != null) {
+            verification.run();
             // While too few bookies are writable, new segments can name one that is down.
             requireUnused(access, bookie, drain);
         }

@@ -17,6 +17,8 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -128,12 +130,7 @@ class FetchOutageTest {
     /** New consumers go to the leader, which can serve them during an outage only if it knows the partition. */
     @Test
     void sendsAConsumerToTheNewLeaderOfAPartitionWithoutAnOwner() throws IOException {
-        List<String> topics = IntStream.range(0, 30)
-                .mapToObj(i -> direct.create("idle-" + i).join().name())
-                .toList();
-        Awaiting.until(
-                "all are fetched",
-                () -> consumer.fetch(fetchOf(topics)).stream().allMatch(result -> result.highWatermark() == 0));
+        List<String> topics = fetchTopicsWithoutAnOwner();
 
         startPeer(uri);
 
@@ -141,6 +138,41 @@ class FetchOutageTest {
                 "the consumer is redirected",
                 () -> consumer.fetch(fetchOf(topics)).stream()
                         .anyMatch(result -> result.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()));
+    }
+
+    @Test
+    void keepsItsConsumersDuringAnOutageInWhichAPeerHangs() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
+                Namespace hung = Namespaces.connect(
+                                uri.toString(),
+                                proxies.namespace().withAddress("http://127.0.0.1:" + silent.getLocalPort()))
+                        .join()) {
+            // Owning a stream registers the address.
+            hung.openWriter(hung.create("other").join().name()).join();
+            List<String> topics = fetchTopicsWithoutAnOwner();
+            startPeer(relayed);
+
+            relay.dropResponses(true);
+            awaitNoticedOutage();
+
+            // Pings time out while these fetches wait.
+            for (int i = 0; i < 5; i++) {
+                assertThat(consumer.fetch(fetchOf(topics).setMaxWaitMs(1_000)))
+                        .map(PartitionData::errorCode)
+                        .containsOnly(Errors.NONE.code());
+            }
+        }
+    }
+
+    /** Creates so many topics that a second proxy would lead some of them. */
+    private List<String> fetchTopicsWithoutAnOwner() {
+        List<String> topics = IntStream.range(0, 30)
+                .mapToObj(i -> direct.create("idle-" + i).join().name())
+                .toList();
+        Awaiting.until(
+                "all are fetched",
+                () -> consumer.fetch(fetchOf(topics)).stream().allMatch(result -> result.highWatermark() == 0));
+        return topics;
     }
 
     @Test
