@@ -20,7 +20,7 @@ import java.util.TreeMap;
  * <p>Thread safety: confined to one loop.
  */
 final class UnreadableEntries {
-    /** Splitting never increases the number of fragments of a ledger beyond this limit. */
+    /** Splitting never increases the number of fragments of a ledger beyond this limit, apart from those of R52a. */
     static final int MAX_FRAGMENTS = 64;
 
     // The maximum number of ranges that one attempt splits off.
@@ -48,8 +48,20 @@ final class UnreadableEntries {
 
     /** Creates a collector for a fragment of {@code metadata} that may be split around unreadable entries. */
     static UnreadableEntries splitting(LedgerMetadata metadata) {
-        int possibleSplits = (MAX_FRAGMENTS - metadata.fragments().size()) / 2;
+        int possibleSplits = (MAX_FRAGMENTS - countedFragments(metadata)) / 2;
         return new UnreadableEntries(metadata.replication(), Math.min(MAX_RANGES, possibleSplits));
+    }
+
+    /** Leaves out the fragments of one entry each that a recovery can add at the end (R52a). */
+    private static int countedFragments(LedgerMetadata metadata) {
+        List<Fragment> fragments = metadata.fragments();
+        int count = fragments.size();
+        while (count > 1
+                && fragments.get(count - 1).firstEntry()
+                        == fragments.get(count - 2).firstEntry() + 1) {
+            count--;
+        }
+        return count;
     }
 
     /**

@@ -22,6 +22,22 @@ final class UnreadableEntriesTest {
 
     private final UnreadableEntries unreadable = UnreadableEntries.splitting(METADATA);
 
+    @Test
+    void doesNotCountTheFragmentsOfAReorderingRecovery() {
+        assertThat(UnreadableEntries.splitting(withFragmentsOf(1)).isAllOrNothing())
+                .isFalse();
+        assertThat(UnreadableEntries.splitting(withFragmentsOf(10)).isAllOrNothing())
+                .isTrue();
+    }
+
+    private static LedgerMetadata withFragmentsOf(long entries) {
+        LedgerMetadata metadata = METADATA;
+        for (int i = 0; i < UnreadableEntries.MAX_FRAGMENTS; i++) {
+            metadata = metadata.withLastFragment(new Fragment(1_000 + i * entries, FRAGMENT.bookies()));
+        }
+        return metadata;
+    }
+
     private List<Long> keeping(long last) {
         UnreadableEntries.Split split = unreadable.split(FRAGMENT, last, new TreeMap<>(Map.of(0, REPLACEMENT)));
         assertThat(split.pieces())

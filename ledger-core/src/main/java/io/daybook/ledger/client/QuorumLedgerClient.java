@@ -190,7 +190,8 @@ final class QuorumLedgerClient implements LedgerClient {
     private Promise<FirstEnsemble> chooseEnsemble(ClientLoop clientLoop, Replication replication, boolean mayDegrade) {
         Choice choice = clientLoop.newEnsemble(replication);
         if (choice.complete()) {
-            return clientLoop.loop().completed(new FirstEnsemble(replication, choice.bookies()));
+            FirstEnsemble whole = new FirstEnsemble(replication, choice.bookies());
+            return clientLoop.loop().completed(mayDegrade ? whole.withoutFailedBookies(clientLoop) : whole);
         }
         LedgerException tooFew = new LedgerException.NotEnoughBookies(
                 Outcome.NOT_APPLIED,
@@ -208,7 +209,7 @@ final class QuorumLedgerClient implements LedgerClient {
             if (ensemble == null) {
                 throw tooFew;
             }
-            return ensemble;
+            return ensemble.withoutFailedBookies(clientLoop);
         });
     }
 

@@ -38,6 +38,11 @@ public interface PlacementPolicy {
             Candidates candidates,
             Map<BookieId, String> excluded);
 
+    /** Chooses up to a write quorum of {@code bookies}, preferably the first, or none if that would break a rule. */
+    default List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies, Topology topology) {
+        return bookies.stream().limit(replication.writeQuorum()).toList();
+    }
+
     /** Returns the number of failure domains below which a write set is refused. */
     default int requiredSpread(Replication replication) {
         return 1;

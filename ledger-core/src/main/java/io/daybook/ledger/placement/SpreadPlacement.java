@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,6 +210,18 @@ public final class SpreadPlacement implements PlacementPolicy {
                     : Math.min(requiredSpread(replication), spans(replication, before, start, topology));
         }
         return minimumSpreads;
+    }
+
+    @Override
+    public List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies, Topology topology) {
+        Map<String, BookieId> onePerDomain = new LinkedHashMap<>();
+        bookies.forEach(bookie -> onePerDomain.putIfAbsent(topology.domain(bookie, kind), bookie));
+        return onePerDomain.size() < requiredSpread(replication)
+                ? List.of()
+                : Stream.concat(onePerDomain.values().stream(), bookies.stream())
+                        .distinct()
+                        .limit(replication.writeQuorum())
+                        .toList();
     }
 
     @Override

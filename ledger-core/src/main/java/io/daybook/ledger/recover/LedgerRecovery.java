@@ -598,6 +598,11 @@ final class LedgerRecovery {
             return new Choice(List.of(), slots.size(), Map.of());
         }
 
+        /** Chooses up to a write quorum of {@code bookies}, or none if the placement policy forbids that. */
+        default List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
+            return bookies.stream().limit(replication.writeQuorum()).toList();
+        }
+
         /** Returns for how long {@code bookie} has sent nothing although a response was due. */
         default long silentNanos(BookieId bookie) {
             return 0;

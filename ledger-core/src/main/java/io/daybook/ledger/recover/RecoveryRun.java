@@ -269,6 +269,11 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     }
 
     @Override
+    public List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
+        return clientLoop.writeSetAmong(replication, bookies);
+    }
+
+    @Override
     public long silentNanos(BookieId bookie) {
         return bookies.silentNanos(bookie);
     }

@@ -16,14 +16,19 @@ import io.daybook.ledger.write.BusySlots;
 import io.daybook.ledger.write.EnsembleChange;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The write-back step of a recovery (R48, R49). It writes each recovered entry to its whole write set. Bookies that
- * fail are replaced locally; the new fragments reach the metadata only when the ledger is closed (R52).
+ * fail are replaced locally; the new fragments reach the metadata only when the ledger is closed (R52). Without
+ * replacements, the bookies of a striped ensemble change their slots so that each entry has an ack quorum (R52a).
  *
  * <p>This object owns each entry until an ack quorum has stored it. One instance serves one recovery attempt.
  */
@@ -31,6 +36,8 @@ final class WriteBack {
     // A failed bookie is chosen again if there is no other. Without a limit, two bookies that both fail immediately
     // would replace each other in a busy loop.
     private static final int ENSEMBLE_CHANGES_MAX = 32;
+    // Limits the size of the metadata, because reordering takes one fragment for each entry.
+    private static final int LOCAL_SLOTS_MAX = 2048;
 
     private final int attempt;
     private final LedgerId ledger;
@@ -45,6 +52,9 @@ final class WriteBack {
     // The ensembles of the fragments that are not yet in the metadata, by first entry (R52).
     private final TreeMap<Long, List<BookieId>> localFragments = new TreeMap<>();
     private int ensembleChanges;
+    // If not empty, these bookies move to the write set of each entry in turn, and only the first pending entry is
+    // sent.
+    private List<BookieId> targets = List.of();
 
     /** Creates a write-back whose first entry will be {@code first}. */
     WriteBack(
@@ -85,6 +95,17 @@ final class WriteBack {
     void add(long entry, ByteBuf copy) {
         Check.state(entry == window.next(), "entry %s decided, but %s is next to be written", entry, window.next());
         window.push(copy, EntryHeader.length(copy), entry);
+        sendToWriteSet(entry);
+    }
+
+    private void sendToWriteSet(long entry) {
+        if (isReordering() && entry == window.first()) {
+            List<BookieId> members = new ArrayList<>(ensemble.members());
+            members.removeAll(targets);
+            members.addAll(0, targets);
+            Collections.rotate(members, replication.slot(entry, 0));
+            startFragment(change.reorder(members), (slot, withdrawn) -> {});
+        }
         for (int i = 0; i < replication.writeQuorum(); i++) {
             int slot = replication.slot(entry, i);
             if (!change.failed(slot)) {
@@ -111,10 +132,11 @@ final class WriteBack {
         if (status == Status.OK) {
             busy.accepted(slot);
             window.acknowledge(entry, slot);
+            boolean advances = window.headComplete();
             while (window.headComplete()) {
                 window.take();
             }
-            return null;
+            return isReordering() && advances ? continueReordering() : null;
         }
         if (Evidence.withoutCopy(status) == Evidence.FATAL) {
             return Evidence.refusal(status, ledger, bookie);
@@ -165,25 +187,60 @@ final class WriteBack {
         }
         Choice replacements = plan.replacements();
         switch (plan.verdict()) {
-            case CHANGE -> replace(plan.members());
+            case CHANGE -> startFragment(change.install(plan.members()), this::send);
             case DEGRADED -> trace.note("degraded: %s failed, %s", change.describe(), replacements.explained());
             case TOO_FEW -> {
-                return new LedgerException.RecoveryUndecided(
-                        "ledger %s cannot be recovered now: %s failed while entries were written back, and as for replacements, %s; try again when more bookies are up"
-                                .formatted(ledger, change.describe(), replacements.explained()),
-                        null);
+                return chooseTargets(replacements);
             }
+        }
+        return isReordering() ? chooseTargets(replacements) : null;
+    }
+
+    private @Nullable LedgerException chooseTargets(Choice replacements) {
+        // A bookie that hangs may not have timed out yet.
+        Map<BookieId, Long> silence =
+                change.healthy().stream().collect(Collectors.toMap(bookie -> bookie, effects::silentNanos));
+        List<BookieId> responsiveFirst = change.healthy().stream()
+                .sorted(Comparator.comparing(silence::get))
+                .toList();
+        List<BookieId> chosen = effects.writeSetAmong(replication, responsiveFirst);
+        if (chosen.size() < replication.ackQuorum()) {
+            return new LedgerException.RecoveryUndecided(
+                    "ledger %s cannot be recovered now: %s failed while entries were written back, and as for replacements, %s; try again when more bookies are up"
+                            .formatted(ledger, change.describe(), replacements.explained()),
+                    null);
+        }
+        trace.note("reordering the ensemble to write back to %s", chosen);
+        targets = chosen;
+        return continueReordering();
+    }
+
+    private boolean isReordering() {
+        return !targets.isEmpty();
+    }
+
+    private @Nullable LedgerException continueReordering() {
+        if ((localFragments.size() + window.size()) * ensemble.size() > LOCAL_SLOTS_MAX) {
+            return new LedgerException.RecoveryUndecided(
+                    "ledger %s cannot be recovered now: %s failed, and too many entries must be written back without a replacement; try again when more bookies are up"
+                            .formatted(ledger, change.describe()),
+                    null);
+        }
+        if (window.size() > 0) {
+            sendToWriteSet(window.first());
         }
         return null;
     }
 
-    private void replace(List<BookieId> members) {
+    /** Starts a fragment at the first pending entry, and withdraws the copies of the slots in a bit mask. */
+    private void startFragment(long replaced, BiConsumer<Integer, Long> onWithdrawn) {
         long from = window.first();
         Check.state(
                 from >= snapshot.firstEntry(), "a fragment at %s would start below %s", from, snapshot.firstEntry());
-        long replaced = change.install(members);
         localFragments.put(from, ensemble.members());
-        trace.note("writing back from entry %s to %s", from, members);
+        if (!isReordering()) {
+            trace.note("writing back from entry %s to %s", from, ensemble);
+        }
         for (int slot = 0; slot < ensemble.size(); slot++) {
             if ((replaced & 1L << slot) == 0) {
                 continue;
@@ -192,13 +249,16 @@ final class WriteBack {
             for (long entry = from; entry < window.next(); entry++) {
                 if (replication.holds(slot, entry)) {
                     window.withdraw(entry, slot);
-                    send(slot, entry);
+                    onWithdrawn.accept(slot, entry);
                 }
             }
         }
     }
 
     private void send(int slot, long entry) {
+        if (isReordering() && entry != window.first()) {
+            return;
+        }
         effects.writeBack(attempt, ensemble.member(slot), slot, ensemble.generation(slot), entry, window.body(entry));
     }
 

@@ -243,6 +243,11 @@ public final class ClientLoop {
         return formerlyWritable;
     }
 
+    /** See {@link PlacementPolicy#writeSetAmong}. */
+    public List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
+        return placement.writeSetAmong(replication, bookies, candidates().topology());
+    }
+
     int requiredSpread(Replication replication) {
         return placement.requiredSpread(replication);
     }

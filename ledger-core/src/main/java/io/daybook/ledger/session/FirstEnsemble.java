@@ -61,13 +61,29 @@ public record FirstEnsemble(Replication replication, List<BookieId> bookies) {
         return new FirstEnsemble(new Replication(bookies.size(), wanted.writeQuorum(), wanted.ackQuorum()), bookies);
     }
 
-    /** Returns how many of the {@code writable} bookies must respond for a new ledger to be usable immediately. */
+    /**
+     * Shrinks a striped ensemble whose write sets would depend on bookies that are registered but have failed. Must be
+     * called on the loop of {@code client}.
+     */
+    public FirstEnsemble withoutFailedBookies(ClientLoop client) {
+        int failed = (int) bookies.stream()
+                .filter(bookie -> client.quarantine().contains(bookie) || client.isSilent(bookie))
+                .count();
+        int size = Math.max(bookies.size() - failed, replication.writeQuorum());
+        if (size == bookies.size() || failed <= replication.writeQuorum() - replication.ackQuorum()) {
+            return this;
+        }
+        Replication smaller = new Replication(size, replication.writeQuorum(), replication.ackQuorum());
+        Choice choice = client.newEnsemble(smaller);
+        return choice.complete() ? new FirstEnsemble(smaller, choice.bookies()) : this;
+    }
+
+    /** Returns how many of the {@code writable} bookies must respond for a stream to be writable. */
     public int responsesNeeded(int writable) {
-        // With a choice, the ensemble could consist of the others.
+        // With a choice, the ensemble could consist of the others. Without one, it must be recoverable, and can then
+        // shrink.
         return writable > replication.ensemble()
                 ? replication.ensemble()
-                : replication.ensemble()
-                        - replication.writeQuorum()
-                        + Math.max(replication.ackQuorum(), replication.absenceQuorum());
+                : Math.max(replication.ackQuorum(), replication.ensemble() - replication.ackQuorum() + 1);
     }
 }

@@ -5,10 +5,12 @@ import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.session.Ensemble;
 import io.daybook.ledger.session.SlotBits;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Tracks the failed slots of an ensemble and plans their replacement (R46). A writer commits the planned ensemble to
@@ -162,6 +164,32 @@ public final class EnsembleChange {
         failed &= ~replaced;
         lagging &= ~replaced;
         return replaced;
+    }
+
+    /** Returns the bookies that have not failed, in the order of their slots. */
+    public List<BookieId> healthy() {
+        return IntStream.range(0, ensemble.size())
+                .filter(slot -> !failed(slot))
+                .mapToObj(ensemble::member)
+                .toList();
+    }
+
+    /** Moves the bookies, with their failures, to their slots in {@code next}. Returns the changed slots. */
+    public long reorder(List<BookieId> next) {
+        List<Integer> order = next.stream().map(ensemble.members()::indexOf).toList();
+        String[] reasonsBefore = reasons.clone();
+        Arrays.setAll(reasons, slot -> reasonsBefore[order.get(slot)]);
+        failed = reordered(failed, order);
+        lagging = reordered(lagging, order);
+        return ensemble.install(next);
+    }
+
+    private static long reordered(long slots, List<Integer> order) {
+        long moved = 0;
+        for (int slot = 0; slot < order.size(); slot++) {
+            moved |= (slots >>> order.get(slot) & 1) << slot;
+        }
+        return moved;
     }
 
     /** Returns a bit mask of the failed slots whose bookies have returned. */

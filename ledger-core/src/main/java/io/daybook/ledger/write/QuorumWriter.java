@@ -758,7 +758,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public void bookieFailed(BookieId bookie, String why) {
         if (!members.isRetrying() || members.mayHaveRecovered(bookie)) {
-            LOG.warn("ledger={} bookie={} failed and will be replaced: {}", ledger, bookie, why);
+            LOG.warn("ledger={} bookie={} failed and will be replaced if there is a spare: {}", ledger, bookie, why);
         }
         clientLoop.quarantine().add(bookie, why);
         members.onFailed(bookie);

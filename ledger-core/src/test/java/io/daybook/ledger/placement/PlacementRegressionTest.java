@@ -234,6 +234,22 @@ final class PlacementRegressionTest {
                         + " (b1 is in rack default-rack, b2 is in rack default-rack, b3 is in rack default-rack)");
     }
 
+    @Test
+    void spreadsAWriteSetAmongTheRemainingBookies() {
+        TreeMap<BookieId, Labels> racks = new TreeMap<>();
+        ids("b1", "b2").forEach(bookie -> racks.put(bookie, Labels.parse("rack=r1")));
+        racks.put(new BookieId("b3"), Labels.parse("rack=r2"));
+        Topology topology = Topology.of(racks);
+        Replication striped = new Replication(4, 2, 2);
+
+        assertThat(policy(Strictness.REQUIRE, 2).writeSetAmong(striped, ids("b1", "b2", "b3"), topology))
+                .isEqualTo(ids("b1", "b3"));
+        assertThat(policy(Strictness.REQUIRE, 2).writeSetAmong(striped, ids("b1", "b2"), topology))
+                .isEmpty();
+        assertThat(policy(Strictness.PREFER, 2).writeSetAmong(striped, ids("b1", "b2"), topology))
+                .isEqualTo(ids("b1", "b2"));
+    }
+
     // ---- helpers
 
     private void register(Map<String, BookieRegistry> own, String name, String host, String labels) {

@@ -43,6 +43,8 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     final List<Bulk> bulks = new ArrayList<>();
     // Whether the bookies support bulk reads.
     boolean bulk;
+    // The bookies that the placement policy does not choose for a reordered write set.
+    final List<BookieId> misplaced = new ArrayList<>();
     // The padding of each copy, in bytes.
     int copyBytes;
     // The current attempt, or -1 before the first request.
@@ -229,6 +231,14 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
             }
         }
         return new Choice(chosen, slots.size(), Map.of());
+    }
+
+    @Override
+    public List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
+        return bookies.stream()
+                .filter(bookie -> !misplaced.contains(bookie))
+                .limit(replication.writeQuorum())
+                .toList();
     }
 
     @Override

@@ -65,6 +65,12 @@ final class StateSearchTest {
                 .isNull();
     }
 
+    @Test
+    void holdsInvariantsWithAStripedLedgerAndNoSpare() {
+        assertThat(search(new ModelShape(new Replication(3, 2, 2), 3, 1, true, false, 1, 1, 1, false, 0)))
+                .isNull();
+    }
+
     // ---- planted bugs
 
     /** Searches the model, and fails if an invariant is violated. */

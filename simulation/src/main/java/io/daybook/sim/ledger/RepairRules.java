@@ -7,6 +7,7 @@ import io.daybook.ledger.metadata.DamagedEntries;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Checks a metadata change made by a repair. A repair may only replace bookies in sealed fragments or parts of them,
@@ -27,9 +28,14 @@ final class RepairRules {
     }
 
     void check() {
+        // A recovery can end a ledger with one fragment for each entry (R52a).
+        long singleEntries = IntStream.range(1, before.fragments().size())
+                .filter(i -> before.fragments().get(i).firstEntry()
+                        == before.fragments().get(i - 1).firstEntry() + 1)
+                .count();
         if (before.lastEntry() != next.lastEntry()
                 || before.length() != next.length()
-                || next.fragments().size() > Math.max(before.fragments().size(), FRAGMENTS_MAX)) {
+                || next.fragments().size() > Math.max(before.fragments().size(), FRAGMENTS_MAX + singleEntries)) {
             throw LedgerChecker.violation("I3", "a repair wrote the metadata %s over %s", next, before);
         }
         if (!before.closed() && !before.lastFragment().equals(next.lastFragment())) {

@@ -13,15 +13,20 @@ import io.daybook.namespace.Namespace;
 import io.daybook.proxy.service.Appended;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamRef;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +42,8 @@ class DegradedSegmentTest {
 
     private final SimWorld world = new SimWorld(1);
     private final SimCluster cluster = new SimCluster(world, 1, true, WriterConfig.DEFAULT);
-    private final SimCluster.Client connection = world.await(cluster.connect(cluster.newNode("client")));
+    private final SimNode clientNode = cluster.newNode("client");
+    private final SimCluster.Client connection = world.await(cluster.connect(clientNode));
     private final Namespace client = connection.namespace();
     private final ClusterBookie missing = cluster.bookies().get(2);
 
@@ -120,6 +126,62 @@ class DegradedSegmentTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "crashes, false",
+        "crashes, true",
+        "hangs, false",
+        "hangs, true",
+        "is unreachable, false",
+        "is unreachable, true"
+    })
+    void continuesAnOpenStripedSegmentWhenABookie(String fault, boolean takeover) {
+        cluster.proxies().forEach(each -> each.node().kill());
+        missing.node().restart();
+        world.runFor(SESSION_EXPIRY);
+        world.await(client.configure("s", config -> config.withReplication(new Replication(3, 2, 2))));
+        StreamWriter writer = appendAsNewWriter();
+
+        switch (fault) {
+            case "crashes" -> missing.node().kill();
+            case "hangs" -> missing.node().pause(Duration.ofHours(1));
+            default -> world.network().cutBoth(clientNode.name(), missing.node().name());
+        }
+        assertThat(world.await(connection.ledgers().canCreate(new Replication(3, 2, 2))))
+                .isTrue();
+        if (takeover) {
+            writer = within(SESSION_EXPIRY, client.openWriter("s", WriterOptions.takingOver()));
+        }
+        List<LogRecord> records = IntStream.range(0, 20)
+                .mapToObj(i -> LogRecord.of(i + "large enough for its own entry".repeat(5_000)))
+                .toList();
+        records.stream().map(writer::append).toList().forEach(append -> within(SESSION_EXPIRY, append));
+        world.await(writer.close());
+
+        assertThat(cluster.ledgers().values())
+                .map(LedgerMetadata::replication)
+                .endsWith(new Replication(2, 2, 2))
+                .hasSizeLessThanOrEqualTo(3);
+        assertThat(readAfterFirst()).isEqualTo(records);
+
+        missing.node().kill();
+        cluster.bookies().get(3).node().restart();
+        world.runFor(Duration.ofMinutes(30));
+        cluster.bookies().get(0).node().kill();
+        assertThat(readAfterFirst()).as("after the repair").isEqualTo(records);
+    }
+
+    private List<LogRecord> readAfterFirst() {
+        long tail = world.await(client.describe("s")).tail();
+        List<LogRecord> records = new ArrayList<>();
+        try (StreamReader reader = world.await(client.openReader("s", StartPosition.offset(1)))) {
+            while (reader.offset() < tail) {
+                within(SESSION_EXPIRY, reader.next()).forEach(read -> records.add(read.content()));
+            }
+        }
+        return records;
+    }
+
+    @ParameterizedTest
     @CsvSource({"3, 3, 3", "3, 3, 1", "20, 3, 2"})
     void needsQuorumsForAppendsAndRecoveryAndAClusterThatIsLargeEnough(int ensemble, int writeQuorum, int ackQuorum) {
         Replication replication = new Replication(ensemble, writeQuorum, ackQuorum);
@@ -185,7 +247,11 @@ class DegradedSegmentTest {
     }
 
     private <T> T promptly(CompletableFuture<T> result) {
-        assertThat(world.runUntil(result::isDone, Duration.ofSeconds(2)))
+        return within(Duration.ofSeconds(2), result);
+    }
+
+    private <T> T within(Duration limit, CompletableFuture<T> result) {
+        assertThat(world.runUntil(result::isDone, limit))
                 .as("completes in time")
                 .isTrue();
         return world.await(result);
