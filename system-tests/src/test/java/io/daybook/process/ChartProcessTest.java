@@ -162,7 +162,12 @@ class ChartProcessTest {
         Process restore = pods.exec(TOOLS)
                 .with("daybook", "cluster", "restore", "/tmp/metadata.backup", "--yes")
                 .start(report);
-        pods.start(servers);
+        try {
+            pods.start(servers);
+        } catch (AssertionError notReady) {
+            throw new AssertionError("the restore has printed: " + Files.readString(report), notReady);
+        }
+
         assertThat(restore.waitFor()).as(Files.readString(report)).isZero();
         assertThat(curl.run("https://" + SERVICE + RECORDS + "?minOffset=1").succeeded())
                 .contains("before the backup");
