@@ -156,6 +156,7 @@ final class QuorumLedgerClient implements LedgerClient {
                         Outcome.NOT_APPLIED, "no ledger was created: " + replacement.getMessage(), replacement);
             }
             Promise<NewLedger> stored = chooseEnsemble(clientLoop, options.replication(), mayDegrade)
+                    .thenApply(chosen -> mayDegrade ? chosen.withoutFailedBookies(clientLoop) : chosen)
                     .thenCompose(ensemble -> store.apply(
                             LedgerMetadata.open(
                                     ensemble.replication(),
@@ -190,8 +191,7 @@ final class QuorumLedgerClient implements LedgerClient {
     private Promise<FirstEnsemble> chooseEnsemble(ClientLoop clientLoop, Replication replication, boolean mayDegrade) {
         Choice choice = clientLoop.newEnsemble(replication);
         if (choice.complete()) {
-            FirstEnsemble whole = new FirstEnsemble(replication, choice.bookies());
-            return clientLoop.loop().completed(mayDegrade ? whole.withoutFailedBookies(clientLoop) : whole);
+            return clientLoop.loop().completed(new FirstEnsemble(replication, choice.bookies()));
         }
         LedgerException tooFew = new LedgerException.NotEnoughBookies(
                 Outcome.NOT_APPLIED,
@@ -209,7 +209,7 @@ final class QuorumLedgerClient implements LedgerClient {
             if (ensemble == null) {
                 throw tooFew;
             }
-            return ensemble.withoutFailedBookies(clientLoop);
+            return ensemble;
         });
     }
 

@@ -66,24 +66,33 @@ public record FirstEnsemble(Replication replication, List<BookieId> bookies) {
      * called on the loop of {@code client}.
      */
     public FirstEnsemble withoutFailedBookies(ClientLoop client) {
-        int failed = (int) bookies.stream()
-                .filter(bookie -> client.quarantine().contains(bookie) || client.isSilent(bookie))
+        int writeQuorum = replication.writeQuorum();
+        int ackQuorum = replication.ackQuorum();
+        int healthy = (int) bookies.stream()
+                .filter(bookie -> !client.quarantine().contains(bookie) && !client.isSilent(bookie))
                 .count();
-        int size = Math.max(bookies.size() - failed, replication.writeQuorum());
-        if (size == bookies.size() || failed <= replication.writeQuorum() - replication.ackQuorum()) {
+        if (bookies.size() == writeQuorum
+                || bookies.size() - healthy <= writeQuorum - ackQuorum
+                || healthy < Math.max(ackQuorum, client.requiredSpread(replication))) {
             return this;
         }
-        Replication smaller = new Replication(size, replication.writeQuorum(), replication.ackQuorum());
-        Choice choice = client.newEnsemble(smaller);
-        return choice.complete() ? new FirstEnsemble(smaller, choice.bookies()) : this;
+        Choice choice = client.newEnsemble(new Replication(healthy, Math.min(healthy, writeQuorum), ackQuorum));
+        List<BookieId> fewer = Stream.concat(choice.bookies().stream(), bookies.stream())
+                .distinct()
+                .limit(Math.max(healthy, writeQuorum))
+                .toList();
+        return choice.complete()
+                ? new FirstEnsemble(new Replication(fewer.size(), writeQuorum, ackQuorum), fewer)
+                : this;
     }
 
-    /** Returns how many of the {@code writable} bookies must respond for a stream to be writable. */
+    /** Returns how many of the {@code writable} bookies must respond for a new ledger to be usable immediately. */
     public int responsesNeeded(int writable) {
-        // With a choice, the ensemble could consist of the others. Without one, it must be recoverable, and can then
-        // shrink.
+        // With a choice, the ensemble could consist of the others.
         return writable > replication.ensemble()
                 ? replication.ensemble()
-                : Math.max(replication.ackQuorum(), replication.ensemble() - replication.ackQuorum() + 1);
+                : replication.ensemble()
+                        - replication.writeQuorum()
+                        + Math.max(replication.ackQuorum(), replication.absenceQuorum());
     }
 }

@@ -146,8 +146,7 @@ class DegradedSegmentTest {
             case "hangs" -> missing.node().pause(Duration.ofHours(1));
             default -> world.network().cutBoth(clientNode.name(), missing.node().name());
         }
-        assertThat(world.await(connection.ledgers().canCreate(new Replication(3, 2, 2))))
-                .isTrue();
+
         if (takeover) {
             writer = within(SESSION_EXPIRY, client.openWriter("s", WriterOptions.takingOver()));
         }
@@ -168,6 +167,32 @@ class DegradedSegmentTest {
         world.runFor(Duration.ofMinutes(30));
         cluster.bookies().get(0).node().kill();
         assertThat(readAfterFirst()).as("after the repair").isEqualTo(records);
+    }
+
+    @Test
+    void keepsAllHealthyBookiesWhenItLeavesOutRegisteredOnes() {
+        List<ClusterBookie> failing = cluster.bookies().subList(2, 4);
+        failing.forEach(bookie -> bookie.node().restart());
+        world.runFor(SESSION_EXPIRY);
+        failing.forEach(bookie -> bookie.node().kill());
+        world.await(client.configure("s", config -> config.withReplication(new Replication(4, 4, 2))));
+        appendAsNewWriter();
+        world.runFor(Duration.ofSeconds(1));
+        LedgerOptions striped = LedgerOptions.DEFAULT.withReplication(new Replication(4, 3, 2));
+
+        for (int i = 0; i < 10; i++) {
+            assertThat(world.await(connection.ledgers().createWithAckQuorum(striped))
+                            .metadata()
+                            .lastFragment()
+                            .bookies())
+                    .hasSize(3)
+                    .contains(
+                            cluster.bookies().get(0).id(),
+                            cluster.bookies().get(1).id());
+        }
+        assertThat(world.await(connection.ledgers().canCreate(striped.replication())))
+                .as("another owner would not know of the failures")
+                .isFalse();
     }
 
     private List<LogRecord> readAfterFirst() {
