@@ -123,6 +123,8 @@ run_suite() {
     [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$(with_nested_classes "$names")"
     # With several JVMs, a nested class would run twice: with its outer class, and on its own.
     case $names in *'#'*) set -- "$@" -Dtests.processes=1 ;; esac
+    # These tests build packages and start whole clusters, which time out if they compete for two cores.
+    [ "$suite" != deploy ] || set -- "$@" -Dtests.processes=1
     [ -z "$leaks" ] || [ "$suite" = benchmark ] || set -- "$@" "$leaks"
     first_seed=$seed
     settings=
