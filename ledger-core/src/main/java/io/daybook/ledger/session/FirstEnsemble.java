@@ -7,6 +7,7 @@ import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.placement.Candidates;
 import io.daybook.ledger.placement.Choice;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -68,11 +69,14 @@ public record FirstEnsemble(Replication replication, List<BookieId> bookies) {
     public FirstEnsemble withoutFailedBookies(ClientLoop client) {
         int writeQuorum = replication.writeQuorum();
         int ackQuorum = replication.ackQuorum();
-        int healthy = (int) bookies.stream()
-                .filter(bookie -> !client.quarantine().contains(bookie) && !client.isSilent(bookie))
+        Predicate<BookieId> hasFailed = bookie -> client.quarantine().contains(bookie) || client.isSilent(bookie);
+        long failed = bookies.stream().filter(hasFailed).count();
+        int healthy = (int) client.candidates().writable().stream()
+                .filter(hasFailed.negate())
+                .limit(bookies.size() - 1L)
                 .count();
         if (bookies.size() == writeQuorum
-                || bookies.size() - healthy <= writeQuorum - ackQuorum
+                || failed <= writeQuorum - ackQuorum
                 || healthy < Math.max(ackQuorum, client.requiredSpread(replication))) {
             return this;
         }

@@ -169,8 +169,9 @@ class DegradedSegmentTest {
         assertThat(readAfterFirst()).as("after the repair").isEqualTo(records);
     }
 
-    @Test
-    void keepsAllHealthyBookiesWhenItLeavesOutRegisteredOnes() {
+    @ParameterizedTest
+    @CsvSource({"4, 3", "3, 2"})
+    void keepsAllHealthyBookiesWhenItLeavesOutRegisteredOnes(int ensemble, int writeQuorum) {
         List<ClusterBookie> failing = cluster.bookies().subList(2, 4);
         failing.forEach(bookie -> bookie.node().restart());
         world.runFor(SESSION_EXPIRY);
@@ -178,14 +179,14 @@ class DegradedSegmentTest {
         world.await(client.configure("s", config -> config.withReplication(new Replication(4, 4, 2))));
         appendAsNewWriter();
         world.runFor(Duration.ofSeconds(1));
-        LedgerOptions striped = LedgerOptions.DEFAULT.withReplication(new Replication(4, 3, 2));
+        LedgerOptions striped = LedgerOptions.DEFAULT.withReplication(new Replication(ensemble, writeQuorum, 2));
 
         for (int i = 0; i < 10; i++) {
             assertThat(world.await(connection.ledgers().createWithAckQuorum(striped))
                             .metadata()
                             .lastFragment()
                             .bookies())
-                    .hasSize(3)
+                    .hasSize(writeQuorum)
                     .contains(
                             cluster.bookies().get(0).id(),
                             cluster.bookies().get(1).id());
