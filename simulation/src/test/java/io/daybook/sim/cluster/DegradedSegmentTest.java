@@ -3,6 +3,7 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
@@ -194,6 +195,32 @@ class DegradedSegmentTest {
         assertThat(world.await(connection.ledgers().canCreate(striped.replication())))
                 .as("another owner would not know of the failures")
                 .isFalse();
+    }
+
+    @Test
+    void keepsAStripedSegmentRecoverableWithManyBatchesInFlight() {
+        missing.node().restart();
+        world.runFor(SESSION_EXPIRY);
+        world.await(client.configure("s", config -> config.withReplication(new Replication(3, 2, 2))));
+        WriterConfig eager = WriterConfig.builder()
+                .targetBatchSize(DataSize.kibibytes(1))
+                .inflightBatchesMin(1_000)
+                .inflightBatchesMax(1_000)
+                .build();
+        Namespace other = world.await(cluster.connect(
+                        cluster.newNode("other"), cluster.namespaceConfig().withWriter(eager)))
+                .namespace();
+        StreamWriter writer = promptly(other.openWriter("s"));
+        promptly(writer.append(RECORD));
+        missing.node().pause(Duration.ofHours(1));
+
+        List<CompletableFuture<?>> appends = new ArrayList<>();
+        for (int i = 0; i < 1_000; i++) {
+            appends.add(writer.append(LogRecord.of(new byte[1024])));
+            world.runFor(Duration.ofMillis(1));
+        }
+
+        appends.forEach(append -> within(Duration.ofMinutes(1), append));
     }
 
     private List<LogRecord> readAfterFirst() {

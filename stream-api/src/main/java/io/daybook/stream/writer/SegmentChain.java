@@ -86,7 +86,6 @@ final class SegmentChain implements OwnerLease.Listener {
     private AdaptiveCompression compression;
     // Written only by the loop.
     private final AtomicLong committedOffset;
-    private final int inflightMax;
     private final long inflightBytesMax;
 
     private State state = State.EMPTY;
@@ -155,7 +154,6 @@ final class SegmentChain implements OwnerLease.Listener {
         this.onEnd = onEnd;
         this.compression = new AdaptiveCompression(env.config().codec());
         this.committedOffset = new AtomicLong(tail.nextOffset());
-        this.inflightMax = env.settings().inflightBatchesMax();
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
         this.segmentConfig = env.config();
@@ -199,7 +197,7 @@ final class SegmentChain implements OwnerLease.Listener {
         SegmentWriter to = current;
         return state == State.WRITING
                 && to != null
-                && to.inFlight() < inflightMax
+                && to.inFlight() < env.settings().inflightBatchesFor(segmentConfig.replication())
                 && to.inFlightBytes() < inflightBytesMax
                 && to.writable();
     }

@@ -4,6 +4,7 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
+import io.daybook.ledger.Replication;
 import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
 import java.util.List;
@@ -47,6 +48,8 @@ public record WriterConfig(
     // The number of owner leases that fit into the fenced delete delay. Safety requires two; the other four are a
     // margin for clock skew.
     private static final int LEASES_PER_DELETE_DELAY = 6;
+    // Half of the slots that a recovery without a spare bookie can add to a striped ledger (R52a).
+    private static final int STRIPED_SLOTS_IN_FLIGHT = 1024;
 
     /** The default settings. */
     public static final WriterConfig DEFAULT = new WriterConfig(
@@ -221,6 +224,13 @@ public record WriterConfig(
         return toBuilder().readGrace(next).build();
     }
 
+    /** Returns the maximum number of batches in flight to a segment. */
+    int inflightBatchesFor(Replication replication) {
+        return replication.ensemble() > replication.writeQuorum()
+                ? Math.min(inflightBatchesMax, STRIPED_SLOTS_IN_FLIGHT / replication.ensemble())
+                : inflightBatchesMax;
+    }
+
     /** Returns a builder that starts from {@link #DEFAULT}. */
     public static Builder builder() {
         return DEFAULT.toBuilder();
@@ -294,7 +304,8 @@ public record WriterConfig(
         }
 
         /**
-         * Sets the maximum number of batches in flight per stream.
+         * Sets the maximum number of batches in flight per stream. A striped stream also has at most 1,024 divided by
+         * its ensemble size, so that it can be recovered without a spare bookie.
          *
          * @param inflightBatchesMax the number
          * @return this builder
