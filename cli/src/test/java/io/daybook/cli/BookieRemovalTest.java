@@ -28,7 +28,14 @@ class BookieRemovalTest {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
-                CommandOutcome.daybook("a\nb\n".getBytes(StandardCharsets.UTF_8), "ledger", "append", "--metadata", uri)
+                CommandOutcome.daybook(
+                                "a\nb\n".getBytes(StandardCharsets.UTF_8),
+                                "ledger",
+                                "append",
+                                "--replication",
+                                "3/3/3",
+                                "--metadata",
+                                uri)
                         .assertSucceeded(0);
             }
             String bookie = cluster.id(1).value();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.base.config.Release;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
@@ -189,6 +190,11 @@ class ClusterCommandsTest {
         String ledger =
                 feed("a\nb\n", "ledger", "append").assertSucceeded(0).text().strip();
 
+        // A ledger can be closed before its slowest bookie has the entries, which are then left to repair.
+        Awaiting.until(
+                "all copies exist",
+                () -> run("cluster", "audit", "--copies").code() == 0
+                        && run("cluster", "audit", "-o", "json").text().contains("\"ledgersToRepair\":0"));
         assertThat(run("cluster", "audit", "--copies").assertSucceeded(0).text())
                 .contains(" 0 lack copies");
         run("cluster", "audit", "--repair").assertFailed(ExitCode.USAGE, "--repair needs --copies");

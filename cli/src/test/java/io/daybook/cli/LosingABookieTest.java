@@ -35,7 +35,7 @@ class LosingABookieTest {
         try (EmbeddedBookies cluster =
                 EmbeddedBookies.start(EmbeddedBookies.Options.of(3).in(directory))) {
             String uri = cluster.uri().toString();
-            append(uri, "3/3/2");
+            append(uri, "3/3/3");
             String bookie = cluster.id(0).value();
             runOnBookieMachine(cluster, "rejoin", bookie).assertFailed(ExitCode.CONFLICT, "a bookie is running");
             cluster.stop(0);
@@ -132,7 +132,7 @@ class LosingABookieTest {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
-                append(uri, "3/3/2");
+                append(uri, "3/3/3");
             }
             String only = append(uri, "1/1/1");
             String info =

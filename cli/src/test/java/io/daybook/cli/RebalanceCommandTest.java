@@ -106,7 +106,14 @@ class RebalanceCommandTest {
     }
 
     private String append() {
-        return CommandOutcome.daybook(RECORDS.getBytes(StandardCharsets.UTF_8), "ledger", "append", "--metadata", uri)
+        return CommandOutcome.daybook(
+                        RECORDS.getBytes(StandardCharsets.UTF_8),
+                        "ledger",
+                        "append",
+                        "--replication",
+                        "3/3/3",
+                        "--metadata",
+                        uri)
                 .assertSucceeded(0)
                 .text()
                 .strip();

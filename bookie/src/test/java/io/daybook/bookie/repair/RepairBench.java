@@ -116,8 +116,12 @@ public final class RepairBench implements AutoCloseable {
 
     public LedgerId sealed(Replication replication, int entries) {
         LedgerWriter writer = writer(replication, entries);
+        // The close waits only for an ack quorum, and a bookie that first looks the ledger up after it refuses its
+        // copies.
+        List<BookieId> bookies = writer.metadata().lastFragment().bookies();
+        int slotsInUse = entries == 0 ? 0 : Math.min(bookies.size(), entries + replication.writeQuorum() - 1);
+        bookies.subList(0, slotsInUse).forEach(bookie -> until(() -> storesLedger(bookie, writer.ledger())));
         Awaiting.real(writer.close());
-        // The close waits only for an ack quorum.
         until(() -> new CopyAudit(access).of(writer.ledger()).thenApply(CopyAudit.Copies::isComplete));
         return writer.ledger();
     }

@@ -19,6 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how the writer's state machine handles metadata conflicts, refusals, closing and repair hints. X numbers refer
@@ -352,6 +353,25 @@ final class AppendProtocolEndTest {
 
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 4, 4));
         assertThat(w.protocol.copiesSettled()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recordsHintForCopyThatASlowBookieRefusesBecauseOfTheClose(boolean closeCompletesFirst) {
+        w.append();
+        w.ok("b1", 0);
+        w.ok("b2", 0);
+        w.protocol.close();
+
+        if (closeCompletesFirst) {
+            w.commit();
+        }
+        w.reply(w.newest("b3", 0), Status.FENCED, null);
+        if (!closeCompletesFirst) {
+            w.commit();
+        }
+
+        assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 0, 0));
     }
 
     @Test
