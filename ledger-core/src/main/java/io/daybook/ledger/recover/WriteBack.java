@@ -11,6 +11,7 @@ import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.session.DecisionTrace;
 import io.daybook.ledger.session.Ensemble;
+import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.write.AppendWindow;
 import io.daybook.ledger.write.BusySlots;
 import io.daybook.ledger.write.EnsembleChange;
@@ -36,8 +37,6 @@ final class WriteBack {
     // A failed bookie is chosen again if there is no other. Without a limit, two bookies that both fail immediately
     // would replace each other in a busy loop.
     private static final int ENSEMBLE_CHANGES_MAX = 32;
-    // Limits the size of the metadata, because reordering takes one fragment for each entry.
-    private static final int LOCAL_SLOTS_MAX = 2048;
 
     private final int attempt;
     private final LedgerId ledger;
@@ -220,7 +219,7 @@ final class WriteBack {
     }
 
     private @Nullable LedgerException continueReordering() {
-        if ((localFragments.size() + window.size()) * ensemble.size() > LOCAL_SLOTS_MAX) {
+        if ((localFragments.size() + window.size()) * ensemble.size() > RecoveryLimits.ADDED_SLOTS_MAX) {
             return new LedgerException.RecoveryUndecided(
                     "ledger %s cannot be recovered now: %s failed, and too many entries must be written back without a replacement; try again when more bookies are up"
                             .formatted(ledger, change.describe()),

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
 import io.daybook.namespace.Namespace;
@@ -202,6 +204,32 @@ class DegradedSegmentTest {
         missing.node().restart();
         world.runFor(SESSION_EXPIRY);
         world.await(client.configure("s", config -> config.withReplication(new Replication(3, 2, 2))));
+        StreamWriter writer = openEagerWriter();
+        missing.node().pause(Duration.ofHours(1));
+
+        appendManyBatches(writer).forEach(append -> within(Duration.ofMinutes(1), append));
+    }
+
+    @Test
+    void keepsAStripedSegmentRecoverableWithTheBatchesOfAFailedOne() {
+        missing.node().restart();
+        world.runFor(SESSION_EXPIRY);
+        StreamWriter writer = openEagerWriter();
+        LedgerId first = new LedgerId(cluster.ledgers().firstKey());
+        cluster.bookies()
+                .forEach(bookie -> world.network().cut("other", bookie.node().name()));
+        List<CompletableFuture<?>> appends = appendManyBatches(writer);
+        world.await(client.configure("s", config -> config.withReplication(new Replication(3, 2, 2))));
+        world.await(connection.ledgers().openAndRecover(first, OpenOptions.DEFAULT))
+                .close();
+
+        missing.node().pause(Duration.ofHours(1));
+        world.network().healAll();
+
+        appends.forEach(append -> within(Duration.ofMinutes(1), append));
+    }
+
+    private StreamWriter openEagerWriter() {
         WriterConfig eager = WriterConfig.builder()
                 .targetBatchSize(DataSize.kibibytes(1))
                 .inflightBatchesMin(1_000)
@@ -212,15 +240,16 @@ class DegradedSegmentTest {
                 .namespace();
         StreamWriter writer = promptly(other.openWriter("s"));
         promptly(writer.append(RECORD));
-        missing.node().pause(Duration.ofHours(1));
+        return writer;
+    }
 
+    private List<CompletableFuture<?>> appendManyBatches(StreamWriter writer) {
         List<CompletableFuture<?>> appends = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
             appends.add(writer.append(LogRecord.of(new byte[1024])));
             world.runFor(Duration.ofMillis(1));
         }
-
-        appends.forEach(append -> within(Duration.ofMinutes(1), append));
+        return appends;
     }
 
     private List<LogRecord> readAfterFirst() {

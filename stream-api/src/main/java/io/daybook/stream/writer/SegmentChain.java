@@ -197,7 +197,7 @@ final class SegmentChain implements OwnerLease.Listener {
         SegmentWriter to = current;
         return state == State.WRITING
                 && to != null
-                && to.inFlight() < env.settings().inflightBatchesFor(segmentConfig.replication())
+                && to.inFlight() < env.settings().inflightBatchesMax()
                 && to.inFlightBytes() < inflightBytesMax
                 && to.writable();
     }

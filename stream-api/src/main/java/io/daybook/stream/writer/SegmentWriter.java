@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentOrigins;
@@ -44,6 +45,7 @@ final class SegmentWriter {
     private final Loop loop;
     private final long seq;
     private final LedgerWriter ledger;
+    private final int unconfirmedMax;
     private final TailState from;
     private final AtomicLong committedOffset;
     private final BiConsumer<SegmentWriter, PendingBatch> onStored;
@@ -60,7 +62,7 @@ final class SegmentWriter {
     // The head of the linked list of batches in flight.
     private @Nullable PendingBatch oldest;
     private @Nullable PendingBatch newest;
-    // The oldest batch in flight that the ledger has not accepted yet because its window is full, or null.
+    // The oldest batch in flight that the ledger has not accepted yet, or null.
     private @Nullable PendingBatch unsent;
     private int inFlight;
     private long inFlightBytes;
@@ -120,6 +122,8 @@ final class SegmentWriter {
         this.loop = env.loop();
         this.seq = segment.seq();
         this.ledger = segment.ledger();
+        this.unconfirmedMax =
+                RecoveryLimits.unconfirmedEntriesMax(ledger.metadata().replication());
         this.from = from;
         this.committed = from;
         this.committedOffset = committedOffset;
@@ -148,7 +152,7 @@ final class SegmentWriter {
 
     /** Returns whether another batch can be sent. */
     boolean writable() {
-        return !failed && awaitingLease == 0 && unsent == null && ledger.writable();
+        return !failed && awaitingLease == 0 && unsent == null && unconfirmed() < unconfirmedMax && ledger.writable();
     }
 
     /** Returns the header fields for a batch that is sent now, and that continues from {@code before}. */
@@ -260,17 +264,21 @@ final class SegmentWriter {
     }
 
     /**
-     * Passes the unsent batches to the ledger, in order, until its window is full. If the ledger fails first, they are
-     * treated like the other batches in flight.
+     * Passes the unsent batches to the ledger, in order, until its window is full or a recovery could not handle more.
+     * If the ledger fails first, they are treated like the other batches in flight.
      */
     private void sendUnsent() {
         boolean accepted = true;
-        while (accepted && unsent != null && !failed && !sending) {
+        while (accepted && unsent != null && !failed && !sending && unconfirmed() < unconfirmedMax) {
             PendingBatch batch = unsent;
             unsent = batch.next;
             appendToLedger(batch, entriesAccepted++);
             accepted = unsent != batch;
         }
+    }
+
+    private long unconfirmed() {
+        return entriesAccepted - (lastEntry + 1 + awaitingLease);
     }
 
     private void appendToLedger(PendingBatch batch, long entry) {
@@ -280,7 +288,7 @@ final class SegmentWriter {
                 // The ledger refused the entry immediately, and is otherwise unchanged.
                 unsent = batch;
                 entriesAccepted = entry;
-                if (entry == lastEntry + 1 + awaitingLease) {
+                if (unconfirmed() == 0) {
                     // Normally the next acknowledgement triggers the retry. None is pending, because the last one
                     // arrived in the current task, so schedule the retry here.
                     loop.execute(this::sendUnsent);

@@ -4,7 +4,6 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
-import io.daybook.ledger.Replication;
 import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param linger how long a smaller batch waits for more records while others are in flight; with zero, it waits for
  *     their acknowledgement
  * @param inflightBatchesMin the number of batches in flight below which the next one is sent immediately
- * @param inflightBatchesMax the maximum number of batches in flight per stream
+ * @param inflightBatchesMax the maximum number of batches in flight per stream; see {@link Builder#inflightBatchesMax}
  * @param inflightSizeMax the maximum number of bytes in flight per stream
  * @param queueSizeMax the maximum size of the unsent appends per stream
  * @param recoveryTimeout how long a new owner tries to recover the segments of the previous one
@@ -48,8 +47,6 @@ public record WriterConfig(
     // The number of owner leases that fit into the fenced delete delay. Safety requires two; the other four are a
     // margin for clock skew.
     private static final int LEASES_PER_DELETE_DELAY = 6;
-    // Half of the slots that a recovery without a spare bookie can add to a striped ledger (R52a).
-    private static final int STRIPED_SLOTS_IN_FLIGHT = 1024;
 
     /** The default settings. */
     public static final WriterConfig DEFAULT = new WriterConfig(
@@ -222,13 +219,6 @@ public record WriterConfig(
      */
     public WriterConfig withReadGrace(Duration next) {
         return toBuilder().readGrace(next).build();
-    }
-
-    /** Returns the maximum number of batches in flight to a segment. */
-    int inflightBatchesFor(Replication replication) {
-        return replication.ensemble() > replication.writeQuorum()
-                ? Math.min(inflightBatchesMax, STRIPED_SLOTS_IN_FLIGHT / replication.ensemble())
-                : inflightBatchesMax;
     }
 
     /** Returns a builder that starts from {@link #DEFAULT}. */
