@@ -5,7 +5,6 @@ import io.daybook.bookie.repair.Drain;
 import io.daybook.cli.cluster.OtherCopiesCheck;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.ledger.LedgerOwners;
-import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
@@ -42,7 +41,11 @@ final class DecommissionCommand extends SingleBookieCommand {
     protected int run(Connection connection) {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
-            decommission(access, bookie, !noVerify, dryRun, output);
+            decommission(
+                    access,
+                    bookie,
+                    noVerify ? null : () -> OtherCopiesCheck.verifyCluster(access, bookie, output),
+                    dryRun);
             return ExitCode.OK;
         }
     }
@@ -51,14 +54,8 @@ final class DecommissionCommand extends SingleBookieCommand {
      * Deletes the bookie's cookie and pending commands from the metadata. Fails the command if a ledger still needs the
      * bookie.
      *
-     * @param verify whether to check first that every entry in the cluster has a readable copy
+     * @param verification checks first that every entry in the cluster has a readable copy; null skips that
      */
-    static void decommission(
-            RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
-        decommission(
-                access, bookie, verify ? () -> OtherCopiesCheck.verifyCluster(access, bookie, output) : null, dryRun);
-    }
-
     static void decommission(
             RepairAccess access, BookieId bookie, @Nullable Runnable verification, DryRunOptions dryRun) {
         Loop loop = access.clientLoop().loop();

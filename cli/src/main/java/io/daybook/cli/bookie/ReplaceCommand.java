@@ -1,5 +1,6 @@
 package io.daybook.cli.bookie;
 
+import io.daybook.cli.cluster.OtherCopiesCheck;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
@@ -32,7 +33,11 @@ final class ReplaceCommand extends SingleBookieCommand {
         BookieId bookie = bookie(connection);
         try (RepairAccess access = connection.repairs()) {
             if (RecoverCommand.reReplicate(access, bookie, true, dryRun, output)) {
-                DecommissionCommand.decommission(access, bookie, !noVerify, dryRun, output);
+                DecommissionCommand.decommission(
+                        access,
+                        bookie,
+                        noVerify ? null : () -> OtherCopiesCheck.verifyCluster(access, bookie, output),
+                        dryRun);
             }
             return ExitCode.OK;
         }

@@ -599,9 +599,7 @@ final class LedgerRecovery {
         }
 
         /** Chooses up to a write quorum of {@code bookies}, or none if the placement policy forbids that. */
-        default List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
-            return bookies.stream().limit(replication.writeQuorum()).toList();
-        }
+        List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies);
 
         /** Returns for how long {@code bookie} has sent nothing although a response was due. */
         default long silentNanos(BookieId bookie) {

@@ -296,6 +296,11 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     }
 
     @Override
+    public List<BookieId> writeSetAmong(Replication replication, List<BookieId> bookies) {
+        return bookies.stream().limit(replication.writeQuorum()).toList();
+    }
+
+    @Override
     public Choice pick(Replication replication, List<BookieId> members, List<Integer> slots) {
         return world.spares(members, slots);
     }
