@@ -2,7 +2,11 @@ package io.daybook.ledger;
 
 import io.daybook.base.Internal;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one bookie knows about the latest writers of some streams. A bookie reads a ledger's metadata before it stores an
@@ -10,12 +14,17 @@ import java.util.List;
  *
  * @param period for how long before the response the bookie remembers every ledger that it has looked up
  * @param epochs for each requested stream, the highest ownership epoch among its ledgers, or {@link #NONE}
- * @param version changes whenever the bookie starts, looks up a ledger of any stream, or stores an entry 0;
- *     0 if it is unknown
+ * @param version changes whenever the bookie starts, looks up a ledger of any stream, stores an entry 0, or sees
+ *     another bookie join; 0 if it is unknown
+ * @param registry null if the bookie does not report it
  * @hidden
  */
 @Internal
-public record StreamEpochs(Duration period, List<Long> epochs, long version) {
+public record StreamEpochs(
+        Duration period,
+        List<Long> epochs,
+        long version,
+        @Nullable Registry registry) {
     /** The custom metadata key of the id of a ledger's stream. */
     public static final String STREAM_KEY = "daybook.stream";
 
@@ -32,9 +41,27 @@ public record StreamEpochs(Duration period, List<Long> epochs, long version) {
         epochs = List.copyOf(epochs);
     }
 
+    /** Creates a report without the registry. */
+    public StreamEpochs(Duration period, List<Long> epochs, long version) {
+        this(period, epochs, version, null);
+    }
+
     /** Creates a report without a version. */
     public StreamEpochs(Duration period, List<Long> epochs) {
         this(period, epochs, 0);
+    }
+
+    /**
+     * What a bookie knows about the registered bookies.
+     *
+     * @param connected whether it is connected to the metadata store
+     * @param joined the ids of the bookies that have registered during the report's period, each with the time since
+     * @hidden
+     */
+    public record Registry(boolean connected, Map<String, Duration> joined) {
+        public Registry {
+            joined = Collections.unmodifiableMap(new TreeMap<>(joined));
+        }
     }
 
     /**
@@ -42,11 +69,30 @@ public record StreamEpochs(Duration period, List<Long> epochs, long version) {
      *
      * @param bookies how many bookies are registered
      * @param responded how many have responded in time, including those that keep no epochs
+     * @param unlisted for each reported bookie that the client does not list as registered, the time since it has joined
      * @hidden
      */
-    public record Survey(int bookies, int responded, List<StreamEpochs> reports) {
+    public record Survey(int bookies, int responded, List<StreamEpochs> reports, List<Duration> unlisted) {
+        /** The client reads the registry only after it has been notified of a change. */
+        private static final Duration REGISTRY_LAG = Duration.ofSeconds(10);
+
         public Survey {
             reports = List.copyOf(reports);
+            unlisted = List.copyOf(unlisted);
+        }
+
+        /** Creates a survey without unlisted bookies. */
+        public Survey(int bookies, int responded, List<StreamEpochs> reports) {
+            this(bookies, responded, reports, List.of());
+        }
+
+        /** Returns how many bookies a writer could have used, if the client has missed the notifications of a period. */
+        public long bookiesDuring(Duration missed) {
+            Duration ageMax = missed.plus(REGISTRY_LAG);
+            return bookies
+                    + unlisted.stream()
+                            .filter(age -> age.compareTo(ageMax) <= 0)
+                            .count();
         }
 
         /** Returns the versions of all bookies in ascending order, or an empty list if any is unknown. */
@@ -56,7 +102,7 @@ public record StreamEpochs(Duration period, List<Long> epochs, long version) {
                     .filter(version -> version != 0)
                     .sorted()
                     .toList();
-            return known.size() == bookies ? known : List.of();
+            return known.size() == bookiesDuring(Duration.ZERO) ? known : List.of();
         }
     }
 }

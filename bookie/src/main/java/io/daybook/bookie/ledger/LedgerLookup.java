@@ -2,6 +2,7 @@ package io.daybook.bookie.ledger;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Clock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.DigestType;
@@ -11,6 +12,7 @@ import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.Membership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -57,11 +59,27 @@ public interface LedgerLookup {
             public void onFirstEntry() {
                 recent.changeVersion();
             }
+
+            @Override
+            public void onMembership(Membership members) {
+                recent.onMembership(members);
+            }
+
+            @Override
+            public void onSession(MetaStore.Session state) {
+                recent.setConnected(state == MetaStore.Session.CONNECTED || state == MetaStore.Session.RENEWED);
+            }
         };
     }
 
     /** Notes that a ledger has got its first entry. That of a prepared segment comes long after the lookup. */
     default void onFirstEntry() {}
+
+    /** Notes the registered bookies, for {@link #epochs}. */
+    default void onMembership(Membership members) {}
+
+    /** Notes the state of the session with the metadata store, for {@link #epochs}. */
+    default void onSession(MetaStore.Session state) {}
 
     /** Returns what recent lookups have shown about some streams, or null if that is not recorded. */
     default @Nullable StreamEpochs epochs(List<Long> streams) {

@@ -113,6 +113,7 @@ public final class BookieServer {
     private @Nullable BookieBackgroundTasks backgroundTasks;
     private @Nullable RestoreWatch restoreWatch;
     private MetaStore.@Nullable Watch sessionWatch;
+    private @Nullable RegistryWatch registryWatch;
     private @Nullable IdentityRenewal renewal;
     // Whether the metadata store responded in time when the bookie unregistered.
     private boolean unregistered;
@@ -350,6 +351,9 @@ public final class BookieServer {
                 seams.metrics());
         restoreWatch = restores;
         sessionWatch = clusterStore.watchSession(restores.guard()::onSession, control);
+        if (lookup.readsMetadata()) {
+            registryWatch = new RegistryWatch(clusterStore, lookup, control);
+        }
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
                 new LedgerServices(opened, log, lookup, gate, restores.guard()),
@@ -585,6 +589,9 @@ public final class BookieServer {
             }
             if (sessionWatch != null) {
                 sessionWatch.close();
+            }
+            if (registryWatch != null) {
+                registryWatch.close();
             }
             if (backgroundTasks != null) {
                 backgroundTasks.close();

@@ -3,12 +3,16 @@ package io.daybook.bookie.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.time.Clock;
+import io.daybook.ledger.BookieId;
 import io.daybook.ledger.StreamEpochs;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.sim.SimWorld;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class RecentEpochsTest {
@@ -60,6 +64,53 @@ class RecentEpochsTest {
 
         assertThat(List.of(0L, initial, first, version(recent), version(restarted)))
                 .doesNotHaveDuplicates();
+    }
+
+    @Test
+    void remembersTheBookiesThatHaveJoinedAfterTheyLeave() {
+        register(1);
+        long initial = version(recent);
+        register(2);
+        world.runFor(MINUTE);
+        register(1);
+
+        assertThat(recent.report(List.of()).registry())
+                .isEqualTo(new StreamEpochs.Registry(true, Map.of("b1", MINUTE)));
+        assertThat(version(recent)).isNotEqualTo(initial);
+    }
+
+    @Test
+    void shortensItsPeriodWhenItForgetsABookie() {
+        register(0);
+        world.runFor(MINUTE);
+        register(RecentEpochs.BOOKIES_MAX);
+        world.runFor(MINUTE);
+        assertThat(recent.report(List.of()).period()).isEqualTo(MINUTE.multipliedBy(2));
+
+        register(RecentEpochs.BOOKIES_MAX + 1);
+
+        assertThat(recent.report(List.of()).period()).isEqualTo(MINUTE);
+    }
+
+    @Test
+    void takesANewSessionAsAJoin() {
+        register(1);
+        register(1, 2);
+
+        assertThat(recent.report(List.of()).registry().joined()).containsOnlyKeys("b0");
+    }
+
+    private void register(int count) {
+        register(count, 1);
+    }
+
+    private void register(int count, long session) {
+        TreeMap<BookieId, RegisteredBookie> bookies = new TreeMap<>();
+        for (int i = 0; i < count; i++) {
+            BookieId id = new BookieId("b" + i);
+            bookies.put(id, new RegisteredBookie(id, null, false, new TreeMap<>(), null, session));
+        }
+        recent.onMembership(new Membership(bookies, new TreeMap<>(), true));
     }
 
     private static long version(RecentEpochs epochs) {

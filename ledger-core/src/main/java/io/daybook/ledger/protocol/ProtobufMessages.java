@@ -6,7 +6,6 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.protocol.proto.AddRequest;
 import io.daybook.ledger.protocol.proto.AddResponse;
 import io.daybook.ledger.protocol.proto.AuthMessage;
@@ -26,7 +25,6 @@ import io.daybook.ledger.protocol.proto.StatusCode;
 import io.daybook.ledger.protocol.proto.WriteLacRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -282,12 +280,7 @@ final class ProtobufMessages {
                             combinedStatus(outer, m.getStatus()),
                             m.hasTotalDiskCapacity() ? m.getTotalDiskCapacity() : -1,
                             m.hasFreeDiskSpace() ? m.getFreeDiskSpace() : -1,
-                            m.hasEpochPeriodMillis()
-                                    ? new StreamEpochs(
-                                            Duration.ofMillis(m.getEpochPeriodMillis()),
-                                            m.getEpochsList(),
-                                            m.getEpochsVersion())
-                                    : null);
+                            EpochFields.decode(m));
                 }
             }
             case LIST_ENTRIES -> {
@@ -369,9 +362,7 @@ final class ProtobufMessages {
                 info.setFreeDiskSpace(m.freeBytes());
             }
             if (m.epochs() != null) {
-                info.addAllEpochs(m.epochs().epochs())
-                        .setEpochsVersion(m.epochs().version())
-                        .setEpochPeriodMillis(m.epochs().period().toMillis());
+                EpochFields.encode(m.epochs(), info);
             }
             return out.setGetBookieInfoResponse(info).build();
         }

@@ -11,8 +11,11 @@ import io.daybook.ledger.protocol.Tag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,6 +105,19 @@ public final class EpochSurvey {
 
     private void finish() {
         overdue.addAll(awaited);
-        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports));
+        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports, unlisted()));
+    }
+
+    private List<Duration> unlisted() {
+        Map<String, Duration> joined = new TreeMap<>();
+        for (StreamEpochs report : reports) {
+            if (report.registry() != null) {
+                report.registry()
+                        .joined()
+                        .forEach((id, age) -> joined.merge(id, age, BinaryOperator.minBy(Duration::compareTo)));
+            }
+        }
+        bookies.forEach(bookie -> joined.remove(bookie.value()));
+        return List.copyOf(joined.values());
     }
 }

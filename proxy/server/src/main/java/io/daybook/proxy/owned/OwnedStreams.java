@@ -5,7 +5,6 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
-import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequest;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
@@ -40,6 +39,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -299,12 +299,11 @@ public final class OwnedStreams implements AutoCloseable {
                 registrationChanges.get() + tables.acquisitions());
     }
 
-    /** Pings the other registered proxies. Completes on the main loop, with the results in the order of their addresses. */
-    public Promise<List<PingResult>> pingOthers() {
-        List<String> others = registered.addresses().stream()
+    /** Pings the other registered proxies, and returns the results by address. */
+    public Map<String, CompletableFuture<PingResult>> pingOthers() {
+        return registered.addresses().stream()
                 .filter(address -> !address.equals(self))
-                .toList();
-        return Async.map(loops.of(0), others, Integer.MAX_VALUE, proxies::ping);
+                .collect(Collectors.toMap(address -> address, proxies::ping));
     }
 
     /** Returns the outcome of a call to another proxy, or Unavailable with an unknown outcome as soon as its registration has ended. */

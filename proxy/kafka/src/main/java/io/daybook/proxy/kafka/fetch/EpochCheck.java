@@ -27,7 +27,7 @@ final class EpochCheck {
         UNCHANGED,
         /** A later writer has started a segment. */
         SUPERSEDED,
-        /** No bookie has reported a later writer, but an ack quorum has restarted, is silent or keeps no epochs. */
+        /** No bookie has reported a later writer, but an ack quorum is new, has restarted, is silent or keeps no epochs. */
         INCOMPLETE,
         /** No bookie has responded. */
         UNREACHABLE
@@ -107,6 +107,8 @@ final class EpochCheck {
         long complete = survey.reports().stream()
                 .filter(report -> report.period().compareTo(missed) > 0)
                 .count();
-        return complete > 0 && survey.bookies() - complete < query.ackQuorum() ? Result.UNCHANGED : Result.INCOMPLETE;
+        return complete > 0 && survey.bookiesDuring(missed) - complete < query.ackQuorum()
+                ? Result.UNCHANGED
+                : Result.INCOMPLETE;
     }
 }

@@ -4,18 +4,25 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.ledger.StreamEpochs;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.owned.ProxyComponents;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether the other proxies have lost the metadata store too. If only this one has, they see its registration
- * end, which their pings report as a {@linkplain PingResult#changes change}.
+ * end, which their pings report as a {@linkplain PingResult#changes change}. For a proxy that does not respond, the
+ * bookies decide.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
@@ -25,16 +32,27 @@ final class OutageScope implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
 
+    /** A bookie can miss a survey, or notice an outage somewhat later than this proxy. */
+    private static final int ISOLATED_CHECKS_MIN = 3;
+
+    private enum Peer {
+        RUNNING,
+        STOPPED,
+        SILENT
+    }
+
     private final OwnedStreams owned;
     private final MetadataCache metadata;
     private final OwnerCheck owners;
     private final Loop loop;
     private final PeriodicTask checks;
-    // The first responses after the loss of the connection. A later change cannot be from before a shared outage.
-    private List<PingResult> baseline = List.of();
+    // The first response of each proxy after the loss of the connection. A later change cannot be from before a shared
+    // outage.
+    private final Map<String, PingResult> baseline = new HashMap<>();
     private long gapsAtBaseline;
     private volatile boolean othersAdvance;
-    private volatile boolean pingsFailing;
+    // How many consecutive checks have suggested a network partition.
+    private final AtomicLong isolatedChecks = new AtomicLong();
 
     OutageScope(ProxyComponents components, OwnerCheck owners) {
         this.owned = components.owned();
@@ -50,9 +68,9 @@ final class OutageScope implements AutoCloseable {
         return othersAdvance && metadata.areEventsInterrupted();
     }
 
-    /** Returns whether the other proxies, if any, respond but seem to have lost the metadata store too. */
+    /** Returns whether the other proxies, if any, seem to have lost the metadata store too. */
     boolean isShared() {
-        return mayBeShared() && !pingsFailing;
+        return mayBeShared() && isolatedChecks.get() < ISOLATED_CHECKS_MIN;
     }
 
     /** Returns whether this proxy seems to have lost the metadata store, and no other is known to have it. */
@@ -68,37 +86,62 @@ final class OutageScope implements AutoCloseable {
         boolean disconnected = metadata.areEventsInterrupted();
         // The connection can also return briefly between two checks.
         if (!disconnected || owners.gaps() != gapsAtBaseline) {
-            baseline = List.of();
+            baseline.clear();
+            gapsAtBaseline = owners.gaps();
             othersAdvance = false;
         }
         if (!isOutageSuspected()) {
-            pingsFailing = false;
+            isolatedChecks.set(0);
             return loop.completed(null);
         }
-        return Async.withTimeout(loop, PING_TIMEOUT, "pinging the other proxies", owned.pingOthers())
-                .thenAccept(responses -> {
-                    pingsFailing = false;
-                    if (disconnected && baseline.isEmpty()) {
-                        baseline = responses;
-                        gapsAtBaseline = owners.gaps();
-                    } else if (disconnected && hasNewChanges(baseline, responses)) {
+        return Async.map(
+                        loop,
+                        List.copyOf(owned.pingOthers().entrySet()),
+                        Integer.MAX_VALUE,
+                        ping -> await(ping.getKey(), ping.getValue(), disconnected))
+                .thenCompose(this::checkIsolation)
+                .thenAccept(isolated -> isolatedChecks.updateAndGet(count -> disconnected && isolated ? count + 1 : 0));
+    }
+
+    private Promise<Peer> await(String proxy, CompletableFuture<PingResult> ping, boolean disconnected) {
+        return Async.withTimeout(loop, PING_TIMEOUT, "a ping", ping)
+                .thenApply(response -> {
+                    if (disconnected && hasNewChanges(baseline.computeIfAbsent(proxy, first -> response), response)) {
                         othersAdvance = true;
                     }
+                    return response.equals(PingResult.REFUSED) ? Peer.STOPPED : Peer.RUNNING;
                 })
                 .exceptionally(failure -> {
-                    LOG.debug("cannot ping all proxies: {}", failure.getMessage());
-                    pingsFailing = true;
-                    return null;
+                    LOG.debug("cannot ping proxy {}: {}", proxy, failure.getMessage());
+                    return Peer.SILENT;
                 });
     }
 
-    /** Returns whether a running proxy has started or has seen a change. One that has stopped or stalled has not. */
-    static boolean hasNewChanges(List<PingResult> before, List<PingResult> now) {
-        return now.stream()
-                .filter(response -> !response.equals(PingResult.REFUSED))
-                .anyMatch(response -> before.stream()
-                        .noneMatch(earlier -> earlier.instanceId().equals(response.instanceId())
-                                && earlier.changes() == response.changes()));
+    private Promise<Boolean> checkIsolation(List<Peer> peers) {
+        if (!peers.contains(Peer.SILENT)) {
+            return loop.completed(false);
+        }
+        return loop.<StreamEpochs.Survey>adopt(metadata.surveyEpochs(OwnerCheck.ANY_STREAM))
+                .thenApply(bookies -> suggestsIsolation(bookies, peers.contains(Peer.RUNNING)));
+    }
+
+    /** Returns whether a silent proxy may be beyond a network partition, where it has the metadata store and bookies. */
+    static boolean suggestsIsolation(StreamEpochs.Survey bookies, boolean anyProxyResponds) {
+        List<Boolean> connected = bookies.reports().stream()
+                .map(StreamEpochs::registry)
+                .filter(Objects::nonNull)
+                .map(StreamEpochs.Registry::connected)
+                .toList();
+        // Two bookies are the usual ack quorum.
+        return bookies.bookies() - bookies.responded() >= Math.min(2, bookies.responded())
+                || connected.contains(true)
+                || (connected.isEmpty() && !anyProxyResponds);
+    }
+
+    /** Returns whether a proxy has started or has seen a change. One that has stopped or stalled has not. */
+    static boolean hasNewChanges(PingResult before, PingResult now) {
+        return !now.equals(PingResult.REFUSED)
+                && !(now.instanceId().equals(before.instanceId()) && now.changes() == before.changes());
     }
 
     @Override

@@ -32,7 +32,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** A request for epochs must name a stream, which need not exist. */
-    private static final List<StreamId> ANY_STREAM = List.of(new StreamId(1));
+    static final List<StreamId> ANY_STREAM = List.of(new StreamId(1));
 
     private final MetadataCache metadata;
     private final Loop loop;

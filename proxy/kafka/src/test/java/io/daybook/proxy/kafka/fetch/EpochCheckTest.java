@@ -67,9 +67,25 @@ class EpochCheckTest {
         assertThat(new StreamEpochs.Survey(2, 2, List.of(SAME, one)).versions()).isEmpty();
     }
 
+    @Test
+    void countsAnUnlistedBookieOnlyIfItsRegistrationMayHaveBeenMissed() {
+        List<StreamEpochs> reports = List.of(new StreamEpochs(LONGER, List.of(4L), 1));
+        StreamEpochs.Survey earlier = new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, LONGER));
+
+        assertThat(result(earlier)).isEqualTo(Result.UNCHANGED);
+        assertThat(result(new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, MISSED))))
+                .isEqualTo(Result.INCOMPLETE);
+        assertThat(earlier.versions()).containsExactly(1L);
+        assertThat(new StreamEpochs.Survey(1, 1, reports, List.of(Duration.ofSeconds(1))).versions())
+                .isEmpty();
+    }
+
     /** Checks a stream in epoch 4, with three bookies. */
     private Result result(int responded, StreamEpochs... reports) {
-        StreamEpochs.Survey survey = new StreamEpochs.Survey(3, responded, List.of(reports));
+        return result(new StreamEpochs.Survey(3, responded, List.of(reports)));
+    }
+
+    private Result result(StreamEpochs.Survey survey) {
         return world.await(new EpochCheck(streams -> CompletableFuture.completedFuture(survey), loop).check(query(1)));
     }
 
