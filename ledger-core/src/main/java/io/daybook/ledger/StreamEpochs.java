@@ -65,25 +65,43 @@ public record StreamEpochs(
     }
 
     /**
+     * Whether a bookie is connected to the metadata store.
+     *
+     * @hidden
+     */
+    public enum Connection {
+        CONNECTED,
+        DISCONNECTED,
+        UNKNOWN
+    }
+
+    /**
      * The responses of all registered bookies.
      *
      * @param bookies how many bookies are registered
      * @param responded how many have responded in time, including those that keep no epochs
      * @param unlisted for each reported bookie that the client does not list as registered, the time since it has joined
+     * @param reachable the connection of each bookie that has responded in the last seconds, in time or not
      * @hidden
      */
-    public record Survey(int bookies, int responded, List<StreamEpochs> reports, List<Duration> unlisted) {
+    public record Survey(
+            int bookies,
+            int responded,
+            List<StreamEpochs> reports,
+            List<Duration> unlisted,
+            List<Connection> reachable) {
         /** The client reads the registry only after it has been notified of a change. */
         private static final Duration REGISTRY_LAG = Duration.ofSeconds(10);
 
         public Survey {
             reports = List.copyOf(reports);
             unlisted = List.copyOf(unlisted);
+            reachable = List.copyOf(reachable);
         }
 
-        /** Creates a survey without unlisted bookies. */
+        /** Creates a survey of bookies that do not report the registry. */
         public Survey(int bookies, int responded, List<StreamEpochs> reports) {
-            this(bookies, responded, reports, List.of());
+            this(bookies, responded, reports, List.of(), Collections.nCopies(responded, Connection.UNKNOWN));
         }
 
         /** Returns how many bookies a writer could have used, if the client has missed the notifications of a period. */

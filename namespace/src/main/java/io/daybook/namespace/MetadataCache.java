@@ -10,6 +10,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -94,6 +95,9 @@ public interface MetadataCache {
 
     /** Returns whether the connection that reports changes is known to be lost. */
     boolean areEventsInterrupted();
+
+    /** Returns the timeout of the session with the metadata store. */
+    Duration sessionTimeout();
 
     /** Asks the bookies for the latest owners of some streams, without using the metadata store. */
     CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams);

@@ -8,7 +8,6 @@ import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.Outcome;
@@ -46,8 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
@@ -76,7 +73,7 @@ final class QuorumLedgerClient implements LedgerClient {
     private final Map<Loop, ClientLoop> clientLoops;
     private final Metrics metrics;
     // Confined to the first loop.
-    private final Set<BookieId> overdueEpochs = new TreeSet<>();
+    private final EpochSurvey.History epochSurveys = new EpochSurvey.History();
     private final List<MetaStore.Watch> watches = new ArrayList<>();
     private final Closing closing;
     private volatile boolean closed;
@@ -381,7 +378,7 @@ final class QuorumLedgerClient implements LedgerClient {
     public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams) {
         List<Long> ids = List.copyOf(Objects.requireNonNull(streams, "the streams must not be null"));
         return runOn(
-                loops.of(0), (clientLoop, result) -> new EpochSurvey(clientLoop, ids, overdueEpochs, result).start());
+                loops.of(0), (clientLoop, result) -> new EpochSurvey(clientLoop, ids, epochSurveys, result).start());
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.StreamEpochs;
+import io.daybook.ledger.StreamEpochs.Connection;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,21 +33,32 @@ public final class EpochSurvey {
     /** How long the other bookies are awaited once most have responded. */
     private static final Duration MINORITY_TIMEOUT = Duration.ofMillis(50);
 
+    /** For how long a response shows that a bookie is reachable, even if it was too late for its survey. */
+    private static final Duration REACHABLE_TIME = Duration.ofSeconds(5);
+
+    /** What the surveys of one client share. */
+    public static final class History {
+        // The bookies that still owe a response to an earlier survey, and are not asked.
+        private final Set<BookieId> overdue = new TreeSet<>();
+        private final Map<BookieId, Contact> contacts = new TreeMap<>();
+    }
+
+    private record Contact(long nanos, Connection connection) {}
+
     private final ClientLoop clientLoop;
     private final List<Long> streams;
     private final Promise<StreamEpochs.Survey> result;
     private final Set<BookieId> bookies = new TreeSet<>();
     private final Set<BookieId> awaited = new TreeSet<>();
-    private final Set<BookieId> overdue;
+    private final History history;
     private final List<StreamEpochs> reports = new ArrayList<>();
     private int responded;
 
-    /** @param overdue the bookies that still owe a response to an earlier survey, and are not asked. The surveys maintain it. */
     public EpochSurvey(
-            ClientLoop clientLoop, List<Long> streams, Set<BookieId> overdue, Promise<StreamEpochs.Survey> result) {
+            ClientLoop clientLoop, List<Long> streams, History history, Promise<StreamEpochs.Survey> result) {
         this.clientLoop = clientLoop;
         this.streams = streams;
-        this.overdue = overdue;
+        this.history = history;
         this.result = result;
     }
 
@@ -56,7 +69,7 @@ public final class EpochSurvey {
         bookies.addAll(registered.readOnly().keySet());
         finishAfter(TIMEOUT);
         awaited.addAll(bookies);
-        awaited.removeAll(overdue);
+        awaited.removeAll(history.overdue);
         List.copyOf(awaited).forEach(this::ask);
         finishIfComplete();
     }
@@ -72,13 +85,25 @@ public final class EpochSurvey {
                         clientLoop.config().readTimeout())
                 .whenComplete((response, failure) -> {
                     awaited.remove(bookie);
-                    overdue.remove(bookie);
+                    history.overdue.remove(bookie);
+                    if (response != null) {
+                        history.contacts.put(
+                                bookie, new Contact(result.loop().clock().nanos(), connectionOf(response)));
+                    }
                 })
                 .onComplete(this::onResponse, failure -> {
                     LOG.debug("bookie {} is unreachable: {}", bookie, failure.getMessage());
 
                     finishIfComplete();
                 });
+    }
+
+    private static Connection connectionOf(Response.BookieInfo response) {
+        StreamEpochs report = response.epochs();
+        if (report == null || report.registry() == null) {
+            return Connection.UNKNOWN;
+        }
+        return report.registry().connected() ? Connection.CONNECTED : Connection.DISCONNECTED;
     }
 
     private void onResponse(Response.BookieInfo response) {
@@ -104,8 +129,15 @@ public final class EpochSurvey {
     }
 
     private void finish() {
-        overdue.addAll(awaited);
-        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports, unlisted()));
+        history.overdue.addAll(awaited);
+        long now = result.loop().clock().nanos();
+        history.contacts.values().removeIf(contact -> now - contact.nanos() > REACHABLE_TIME.toNanos());
+        List<Connection> reachable = bookies.stream()
+                .map(history.contacts::get)
+                .filter(Objects::nonNull)
+                .map(Contact::connection)
+                .toList();
+        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports, unlisted(), reachable));
     }
 
     private List<Duration> unlisted() {

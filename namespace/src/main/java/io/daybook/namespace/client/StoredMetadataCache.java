@@ -3,6 +3,7 @@ package io.daybook.namespace.client;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.ledger.StreamEpochs;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.namespace.Namespace;
@@ -199,6 +200,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     @Override
     public boolean areEventsInterrupted() {
         return events.isInterrupted();
+    }
+
+    @Override
+    public Duration sessionTimeout() {
+        return events.sessionTimeout(ClientConfig.DEFAULT.sessionTimeout());
     }
 
     @Override

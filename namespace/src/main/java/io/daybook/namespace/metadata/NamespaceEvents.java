@@ -8,6 +8,7 @@ import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -116,6 +117,11 @@ public final class NamespaceEvents implements AutoCloseable {
     /** Returns whether changes of streams are being missed because the connection is lost. */
     public boolean isInterrupted() {
         return store.eventEpoch(layout.streams() + "/") == MetaStore.EVENTS_INTERRUPTED;
+    }
+
+    /** See {@link MetaStore#sessionTimeout}. */
+    public Duration sessionTimeout(Duration requested) {
+        return store.sessionTimeout(requested);
     }
 
     private boolean isCovered(String root) {

@@ -319,6 +319,29 @@ class WriterOutageTest {
     }
 
     @Test
+    void countsLateBookiesAsReachableForAWhile() {
+        for (ClusterBookie distant : cluster.bookies().subList(3, 5)) {
+            distant.node().restart();
+            world.network().latency(distant.node().name(), "client", Duration.ofMillis(150));
+        }
+        world.runFor(RECONNECT);
+
+        List<StreamId> streams = List.of(new StreamId(1));
+        world.await(client.cache().surveyEpochs(streams));
+        world.runFor(Duration.ofSeconds(2));
+        StreamEpochs.Survey survey = world.await(client.cache().surveyEpochs(streams));
+        assertThat(survey.responded()).isEqualTo(3);
+        assertThat(survey.reachable()).hasSize(5).containsOnly(StreamEpochs.Connection.CONNECTED);
+
+        world.network().cut(cluster.bookies().get(4).node().name(), "client");
+        world.runFor(RECONNECT);
+        world.await(client.cache().surveyEpochs(streams));
+        world.runFor(Duration.ofSeconds(2));
+        assertThat(world.await(client.cache().surveyEpochs(streams)).reachable())
+                .hasSize(4);
+    }
+
+    @Test
     void changesTheVersionsOfTheBookiesByStartingAPreparedSegment() {
         world.await(client.configure(
                 "s",

@@ -13,16 +13,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether the other proxies have lost the metadata store too. If only this one has, they see its registration
- * end, which their pings report as a {@linkplain PingResult#changes change}. For a proxy that does not respond, the
- * bookies decide.
+ * end, which their pings report as a {@linkplain PingResult#changes change}. For a proxy that does not respond, an
+ * {@link IsolationCheck} decides.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
@@ -31,9 +29,6 @@ final class OutageScope implements AutoCloseable {
 
     private static final Duration INTERVAL = Duration.ofMillis(500);
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
-
-    /** A bookie can miss a survey, or notice an outage somewhat later than this proxy. */
-    private static final int ISOLATED_CHECKS_MIN = 3;
 
     private enum Peer {
         RUNNING,
@@ -51,8 +46,7 @@ final class OutageScope implements AutoCloseable {
     private final Map<String, PingResult> baseline = new HashMap<>();
     private long gapsAtBaseline;
     private volatile boolean othersAdvance;
-    // How many consecutive checks have suggested a network partition.
-    private final AtomicLong isolatedChecks = new AtomicLong();
+    private final IsolationCheck isolation = new IsolationCheck();
 
     OutageScope(ProxyComponents components, OwnerCheck owners) {
         this.owned = components.owned();
@@ -70,7 +64,7 @@ final class OutageScope implements AutoCloseable {
 
     /** Returns whether the other proxies, if any, seem to have lost the metadata store too. */
     boolean isShared() {
-        return mayBeShared() && isolatedChecks.get() < ISOLATED_CHECKS_MIN;
+        return mayBeShared() && !isolation.mayBeIsolated();
     }
 
     /** Returns whether this proxy seems to have lost the metadata store, and no other is known to have it. */
@@ -86,27 +80,26 @@ final class OutageScope implements AutoCloseable {
         boolean disconnected = metadata.areEventsInterrupted();
         // The connection can also return briefly between two checks.
         if (!disconnected || owners.gaps() != gapsAtBaseline) {
+            isolation.reset();
             baseline.clear();
             gapsAtBaseline = owners.gaps();
             othersAdvance = false;
         }
-        if (!isOutageSuspected()) {
-            isolatedChecks.set(0);
+        if (!disconnected) {
             return loop.completed(null);
         }
         return Async.map(
                         loop,
                         List.copyOf(owned.pingOthers().entrySet()),
                         Integer.MAX_VALUE,
-                        ping -> await(ping.getKey(), ping.getValue(), disconnected))
-                .thenCompose(this::checkIsolation)
-                .thenAccept(isolated -> isolatedChecks.updateAndGet(count -> disconnected && isolated ? count + 1 : 0));
+                        ping -> await(ping.getKey(), ping.getValue()))
+                .thenCompose(this::checkIsolation);
     }
 
-    private Promise<Peer> await(String proxy, CompletableFuture<PingResult> ping, boolean disconnected) {
+    private Promise<Peer> await(String proxy, CompletableFuture<PingResult> ping) {
         return Async.withTimeout(loop, PING_TIMEOUT, "a ping", ping)
                 .thenApply(response -> {
-                    if (disconnected && hasNewChanges(baseline.computeIfAbsent(proxy, first -> response), response)) {
+                    if (hasNewChanges(baseline.computeIfAbsent(proxy, first -> response), response)) {
                         othersAdvance = true;
                     }
                     return response.equals(PingResult.REFUSED) ? Peer.STOPPED : Peer.RUNNING;
@@ -117,25 +110,17 @@ final class OutageScope implements AutoCloseable {
                 });
     }
 
-    private Promise<Boolean> checkIsolation(List<Peer> peers) {
+    private Promise<Void> checkIsolation(List<Peer> peers) {
         if (!peers.contains(Peer.SILENT)) {
-            return loop.completed(false);
+            isolation.onProxiesResponded(loop.clock().nanos());
+            return loop.completed(null);
         }
         return loop.<StreamEpochs.Survey>adopt(metadata.surveyEpochs(OwnerCheck.ANY_STREAM))
-                .thenApply(bookies -> suggestsIsolation(bookies, peers.contains(Peer.RUNNING)));
-    }
-
-    /** Returns whether a silent proxy may be beyond a network partition, where it has the metadata store and bookies. */
-    static boolean suggestsIsolation(StreamEpochs.Survey bookies, boolean anyProxyResponds) {
-        List<Boolean> connected = bookies.reports().stream()
-                .map(StreamEpochs::registry)
-                .filter(Objects::nonNull)
-                .map(StreamEpochs.Registry::connected)
-                .toList();
-        // Two bookies are the usual ack quorum.
-        return bookies.bookies() - bookies.responded() >= Math.min(2, bookies.responded())
-                || connected.contains(true)
-                || (connected.isEmpty() && !anyProxyResponds);
+                .thenAccept(bookies -> isolation.onSurvey(
+                        bookies,
+                        peers.contains(Peer.RUNNING),
+                        metadata.sessionTimeout(),
+                        loop.clock().nanos()));
     }
 
     /** Returns whether a proxy has started or has seen a change. One that has stopped or stalled has not. */

@@ -70,13 +70,13 @@ class EpochCheckTest {
     @Test
     void countsAnUnlistedBookieOnlyIfItsRegistrationMayHaveBeenMissed() {
         List<StreamEpochs> reports = List.of(new StreamEpochs(LONGER, List.of(4L), 1));
-        StreamEpochs.Survey earlier = new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, LONGER));
+        StreamEpochs.Survey earlier = new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, LONGER), List.of());
 
         assertThat(result(earlier)).isEqualTo(Result.UNCHANGED);
-        assertThat(result(new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, MISSED))))
+        assertThat(result(new StreamEpochs.Survey(1, 1, reports, List.of(MISSED, MISSED), List.of())))
                 .isEqualTo(Result.INCOMPLETE);
         assertThat(earlier.versions()).containsExactly(1L);
-        assertThat(new StreamEpochs.Survey(1, 1, reports, List.of(Duration.ofSeconds(1))).versions())
+        assertThat(new StreamEpochs.Survey(1, 1, reports, List.of(Duration.ofSeconds(1)), List.of()).versions())
                 .isEmpty();
     }
 
