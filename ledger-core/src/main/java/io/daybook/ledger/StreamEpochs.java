@@ -99,7 +99,7 @@ public record StreamEpochs(
             reachable = List.copyOf(reachable);
         }
 
-        /** Creates a survey of bookies that do not report the registry. */
+        /** Creates a survey without unlisted bookies, in which all connections are unknown. */
         public Survey(int bookies, int responded, List<StreamEpochs> reports) {
             this(bookies, responded, reports, List.of(), Collections.nCopies(responded, Connection.UNKNOWN));
         }

@@ -6,12 +6,12 @@ import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.Replication;
+import io.daybook.ledger.StripedRecovery;
 import io.daybook.ledger.digest.EntryHeader;
 import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.session.DecisionTrace;
 import io.daybook.ledger.session.Ensemble;
-import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.write.AppendWindow;
 import io.daybook.ledger.write.BusySlots;
 import io.daybook.ledger.write.EnsembleChange;
@@ -219,7 +219,7 @@ final class WriteBack {
     }
 
     private @Nullable LedgerException continueReordering() {
-        if ((localFragments.size() + window.size()) * ensemble.size() > RecoveryLimits.ADDED_SLOTS_MAX) {
+        if ((localFragments.size() + window.size()) * ensemble.size() > StripedRecovery.ADDED_SLOTS_MAX) {
             return new LedgerException.RecoveryUndecided(
                     "ledger %s cannot be recovered now: %s failed, and too many entries must be written back without a replacement; try again when more bookies are up"
                             .formatted(ledger, change.describe()),

@@ -2,7 +2,6 @@ package io.daybook.ledger.session;
 
 import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
-import io.daybook.ledger.Replication;
 import java.time.Duration;
 
 /**
@@ -19,17 +18,7 @@ public record RecoveryLimits(Duration fenceGrace, Duration absenceGrace, int win
     public static final RecoveryLimits DEFAULT =
             new RecoveryLimits(Duration.ofMillis(200), Duration.ofSeconds(1), 4096);
 
-    /** Limits the size of the metadata, because a recovery without a spare bookie adds a fragment for each entry (R52a). */
-    public static final int ADDED_SLOTS_MAX = 2048;
-
     public RecoveryLimits {
         Check.argument(windowEntries >= 1, "windowEntries is %s but must be at least 1", windowEntries);
-    }
-
-    /** Returns how many entries a writer can leave unconfirmed, so that a recovery needs at most half of those slots. */
-    public static int unconfirmedEntriesMax(Replication replication) {
-        return replication.ensemble() > replication.writeQuorum()
-                ? ADDED_SLOTS_MAX / 2 / replication.ensemble()
-                : Integer.MAX_VALUE;
     }
 }

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerWriter;
-import io.daybook.ledger.session.RecoveryLimits;
+import io.daybook.ledger.StripedRecovery;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentOrigins;
@@ -123,7 +123,7 @@ final class SegmentWriter {
         this.seq = segment.seq();
         this.ledger = segment.ledger();
         this.unconfirmedMax =
-                RecoveryLimits.unconfirmedEntriesMax(ledger.metadata().replication());
+                StripedRecovery.unconfirmedEntriesMax(ledger.metadata().replication());
         this.from = from;
         this.committed = from;
         this.committedOffset = committedOffset;
