@@ -4,6 +4,7 @@ import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.metrics.Metrics;
+import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -241,6 +242,16 @@ public interface LedgerClient extends AutoCloseable {
      */
     @Internal
     default CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams) {
+        return surveyEpochs(streams, Duration.ZERO);
+    }
+
+    /**
+     * Like {@link #surveyEpochs(List)}, for a client that may have {@code missed} the bookie registrations of the last period.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams, Duration missed) {
         return CompletableFuture.completedFuture(new StreamEpochs.Survey(0, 0, List.of()));
     }
 

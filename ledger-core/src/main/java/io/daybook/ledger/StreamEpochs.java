@@ -37,6 +37,9 @@ public record StreamEpochs(
     /** The maximum number of streams in one request. */
     public static final int STREAMS_MAX = 1_000;
 
+    /** Requests all joins that a bookie remembers. */
+    public static final Duration ALL_JOINS = Duration.ofMillis(Long.MAX_VALUE);
+
     public StreamEpochs {
         epochs = List.copyOf(epochs);
     }
@@ -56,11 +59,20 @@ public record StreamEpochs(
      *
      * @param connected whether it is connected to the metadata store
      * @param joined the ids of the bookies that have registered during the report's period, each with the time since
+     * @param sessionTimeout how long it may need to notice a lost connection; null if it does not report that
      * @hidden
      */
-    public record Registry(boolean connected, Map<String, Duration> joined) {
+    public record Registry(
+            boolean connected,
+            Map<String, Duration> joined,
+            @Nullable Duration sessionTimeout) {
         public Registry {
             joined = Collections.unmodifiableMap(new TreeMap<>(joined));
+        }
+
+        /** Creates an instance without a session timeout. */
+        public Registry(boolean connected, Map<String, Duration> joined) {
+            this(connected, joined, null);
         }
     }
 
@@ -82,6 +94,7 @@ public record StreamEpochs(
      * @param responded how many have responded in time, including those that keep no epochs
      * @param unlisted for each reported bookie that the client does not list as registered, the time since it has joined
      * @param reachable the connection of each bookie that has responded in the last seconds, in time or not
+     * @param sessionTimeout the shortest one of the reachable, connected bookies; null if none reports it
      * @hidden
      */
     public record Survey(
@@ -89,14 +102,25 @@ public record StreamEpochs(
             int responded,
             List<StreamEpochs> reports,
             List<Duration> unlisted,
-            List<Connection> reachable) {
+            List<Connection> reachable,
+            @Nullable Duration sessionTimeout) {
         /** The client reads the registry only after it has been notified of a change. */
-        private static final Duration REGISTRY_LAG = Duration.ofSeconds(10);
+        public static final Duration REGISTRY_LAG = Duration.ofSeconds(10);
 
         public Survey {
             reports = List.copyOf(reports);
             unlisted = List.copyOf(unlisted);
             reachable = List.copyOf(reachable);
+        }
+
+        /** Creates a survey without a session timeout. */
+        public Survey(
+                int bookies,
+                int responded,
+                List<StreamEpochs> reports,
+                List<Duration> unlisted,
+                List<Connection> reachable) {
+            this(bookies, responded, reports, unlisted, reachable, null);
         }
 
         /** Creates a survey without unlisted bookies, in which all connections are unknown. */

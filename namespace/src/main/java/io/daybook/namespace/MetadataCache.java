@@ -100,7 +100,12 @@ public interface MetadataCache {
     Duration sessionTimeout();
 
     /** Asks the bookies for the latest owners of some streams, without using the metadata store. */
-    CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams);
+    default CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams) {
+        return surveyEpochs(streams, Duration.ZERO);
+    }
+
+    /** Like {@link #surveyEpochs(List)}, and also asks for the bookies that have registered in a {@code missed} period. */
+    CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams, Duration missed);
 
     /** Completes when the listeners have received the changes before this call, except those that are never reported. */
     CompletableFuture<Void> awaitEvents();

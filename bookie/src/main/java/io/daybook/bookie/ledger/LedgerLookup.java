@@ -13,6 +13,7 @@ import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Membership;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +52,8 @@ public interface LedgerLookup {
             }
 
             @Override
-            public StreamEpochs epochs(List<Long> streams) {
-                return recent.report(streams);
+            public StreamEpochs epochs(List<Long> streams, Duration joinedWithin) {
+                return recent.report(streams, joinedWithin);
             }
 
             @Override
@@ -69,6 +70,11 @@ public interface LedgerLookup {
             public void onSession(MetaStore.Session state) {
                 recent.setConnected(state == MetaStore.Session.CONNECTED || state == MetaStore.Session.RENEWED);
             }
+
+            @Override
+            public void onSessionTimeout(Duration granted) {
+                recent.setSessionTimeout(granted);
+            }
         };
     }
 
@@ -81,8 +87,16 @@ public interface LedgerLookup {
     /** Notes the state of the session with the metadata store, for {@link #epochs}. */
     default void onSession(MetaStore.Session state) {}
 
+    /** Notes the timeout of that session, for {@link #epochs}. */
+    default void onSessionTimeout(Duration granted) {}
+
     /** Returns what recent lookups have shown about some streams, or null if that is not recorded. */
     default @Nullable StreamEpochs epochs(List<Long> streams) {
+        return epochs(streams, StreamEpochs.ALL_JOINS);
+    }
+
+    /** Like {@link #epochs(List)}, but omits the bookies that have registered before {@code joinedWithin}. */
+    default @Nullable StreamEpochs epochs(List<Long> streams, Duration joinedWithin) {
         return null;
     }
 

@@ -6,6 +6,8 @@ import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.metadata.Membership;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,18 +25,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentEpochs {
     static final int STREAMS_MAX = 20_000;
-    static final int BOOKIES_MAX = 16;
+    static final int BOOKIES_MAX = 10_000;
 
     private record Sighting(long epoch, long nanos) {}
+
+    private record Join(BookieId bookie, long nanos) {}
 
     private final Clock clock;
     // By stream id, oldest first.
     private final Map<Long, Sighting> sightings = new LinkedHashMap<>();
-    // When each bookie has registered, oldest first.
-    private final Map<BookieId, Long> joinedNanos = new LinkedHashMap<>();
+    // The last registration of each bookie, newest first.
+    private final Deque<Join> joins = new ArrayDeque<>();
     private @Nullable Membership members;
     // Reported only after the first read of the members, which needs a connection.
     private boolean connected = true;
+    private @Nullable Duration sessionTimeout;
     private long completeSinceNanos;
     private long version;
 
@@ -80,12 +85,10 @@ final class RecentEpochs {
 
     private void onJoined(BookieId bookie) {
         changeVersion();
-        joinedNanos.remove(bookie);
-        joinedNanos.put(bookie, clock.nanos());
-        if (joinedNanos.size() > BOOKIES_MAX) {
-            Iterator<Long> oldest = joinedNanos.values().iterator();
-            forgetUntil(oldest.next());
-            oldest.remove();
+        joins.removeIf(join -> join.bookie().equals(bookie));
+        joins.addFirst(new Join(bookie, clock.nanos()));
+        if (joins.size() > BOOKIES_MAX) {
+            forgetUntil(joins.removeLast().nanos());
         }
     }
 
@@ -99,19 +102,35 @@ final class RecentEpochs {
         this.connected = connected;
     }
 
+    synchronized void setSessionTimeout(Duration granted) {
+        sessionTimeout = granted;
+    }
+
     synchronized void changeVersion() {
         version++;
     }
 
-    synchronized StreamEpochs report(List<Long> streams) {
+    /** Omits the bookies that have joined before {@code joinedWithin}, and reports only the period after them. */
+    synchronized StreamEpochs report(List<Long> streams, Duration joinedWithin) {
         long now = clock.nanos();
+        long periodNanos = now - completeSinceNanos;
         Map<String, Duration> joined = new TreeMap<>();
-        joinedNanos.forEach((bookie, nanos) -> joined.put(bookie.value(), Duration.ofNanos(now - nanos)));
+        for (Join join : joins) {
+            Duration age = Duration.ofNanos(now - join.nanos());
+            if (age.compareTo(joinedWithin) > 0) {
+                // A client can still have been unaware of this bookie for a while after it has joined.
+                periodNanos = Math.min(
+                        periodNanos,
+                        Math.max(0, age.minus(StreamEpochs.Survey.REGISTRY_LAG).toNanos()));
+                break;
+            }
+            joined.put(join.bookie().value(), age);
+        }
         return new StreamEpochs(
-                Duration.ofNanos(now - completeSinceNanos),
+                Duration.ofNanos(periodNanos),
                 streams.stream().map(this::epochOf).toList(),
                 version,
-                members == null ? null : new StreamEpochs.Registry(connected, joined));
+                members == null ? null : new StreamEpochs.Registry(connected, joined, sessionTimeout));
     }
 
     private long epochOf(long stream) {

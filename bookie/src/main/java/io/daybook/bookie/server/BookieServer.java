@@ -352,7 +352,7 @@ public final class BookieServer {
         restoreWatch = restores;
         sessionWatch = clusterStore.watchSession(restores.guard()::onSession, control);
         if (lookup.readsMetadata()) {
-            registryWatch = new RegistryWatch(clusterStore, lookup, control);
+            registryWatch = new RegistryWatch(clusterStore, config.sessionTimeout(), lookup, control);
         }
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),

@@ -5,6 +5,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.bookie.ledger.LedgerLookup;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.SameClusterStore;
+import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,9 +21,16 @@ final class RegistryWatch implements AutoCloseable {
     private final MetaStore.Watch members;
     private final MetaStore.Watch session;
 
-    RegistryWatch(SameClusterStore store, LedgerLookup lookup, Loop loop) {
+    RegistryWatch(SameClusterStore store, Duration requestedTimeout, LedgerLookup lookup, Loop loop) {
         this.registry = new BookieRegistry(store, store.cluster());
-        this.session = store.watchSession(lookup::onSession, loop);
+        this.session = store.watchSession(
+                state -> {
+                    // Each server can grant a different timeout.
+                    lookup.onSessionTimeout(store.sessionTimeout(requestedTimeout));
+                    lookup.onSession(state);
+                },
+                loop);
+        lookup.onSessionTimeout(store.sessionTimeout(requestedTimeout));
         registry.follow(loop)
                 .onComplete(
                         lookup::onMembership,

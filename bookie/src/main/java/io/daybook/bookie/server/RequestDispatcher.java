@@ -337,10 +337,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         boolean total = (info.requested() & Request.BookieInfo.TOTAL) != 0;
         boolean free = (info.requested() & Request.BookieInfo.FREE) != 0;
         if (!info.streams().isEmpty()) {
-            boolean valid = info.requested() == 0 && info.streams().size() <= StreamEpochs.STREAMS_MAX;
+            boolean valid = info.requested() == 0
+                    && info.streams().size() <= StreamEpochs.STREAMS_MAX
+                    && !info.joinedWithin().isNegative();
             context.respond(
                     valid
-                            ? new Response.BookieInfo(info.tag(), Status.OK, -1, -1, lookup.epochs(info.streams()))
+                            ? new Response.BookieInfo(
+                                    info.tag(), Status.OK, -1, -1, lookup.epochs(info.streams(), info.joinedWithin()))
                             : new Response.BookieInfo(info.tag(), Status.BAD_REQUEST, -1, -1));
             return;
         }

@@ -31,7 +31,8 @@ class RecentEpochsTest {
         recent.note(Map.of());
         recent.note(Map.of(StreamEpochs.STREAM_KEY, bytes(3), StreamEpochs.EPOCH_KEY, new byte[1]));
 
-        assertThat(recent.report(List.of(2L, 3L, 1L)).epochs()).containsExactly(2L, StreamEpochs.NONE, 5L);
+        assertThat(recent.report(List.of(2L, 3L, 1L), StreamEpochs.ALL_JOINS).epochs())
+                .containsExactly(2L, StreamEpochs.NONE, 5L);
     }
 
     @Test
@@ -41,12 +42,12 @@ class RecentEpochsTest {
         note(-2, 1);
         world.runFor(MINUTE);
         note(-1, 2);
-        assertThat(recent.report(List.of()).period()).isEqualTo(MINUTE.multipliedBy(2));
+        assertThat(recent.report(List.of(), StreamEpochs.ALL_JOINS).period()).isEqualTo(MINUTE.multipliedBy(2));
 
         for (long stream = 1; stream < RecentEpochs.STREAMS_MAX; stream++) {
             note(stream, 1);
         }
-        StreamEpochs report = recent.report(List.of(-1L, -2L));
+        StreamEpochs report = recent.report(List.of(-1L, -2L), StreamEpochs.ALL_JOINS);
         assertThat(report.period()).isEqualTo(MINUTE);
         assertThat(report.epochs()).containsExactly(2L, StreamEpochs.NONE);
     }
@@ -74,7 +75,7 @@ class RecentEpochsTest {
         world.runFor(MINUTE);
         register(1);
 
-        assertThat(recent.report(List.of()).registry())
+        assertThat(recent.report(List.of(), StreamEpochs.ALL_JOINS).registry())
                 .isEqualTo(new StreamEpochs.Registry(true, Map.of("b1", MINUTE)));
         assertThat(version(recent)).isNotEqualTo(initial);
     }
@@ -85,11 +86,27 @@ class RecentEpochsTest {
         world.runFor(MINUTE);
         register(RecentEpochs.BOOKIES_MAX);
         world.runFor(MINUTE);
-        assertThat(recent.report(List.of()).period()).isEqualTo(MINUTE.multipliedBy(2));
+        assertThat(recent.report(List.of(), StreamEpochs.ALL_JOINS).period()).isEqualTo(MINUTE.multipliedBy(2));
 
         register(RecentEpochs.BOOKIES_MAX + 1);
 
-        assertThat(recent.report(List.of()).period()).isEqualTo(MINUTE);
+        assertThat(recent.report(List.of(), StreamEpochs.ALL_JOINS).period()).isEqualTo(MINUTE);
+    }
+
+    @Test
+    void reportsNoPeriodFromWhichItOmitsABookie() {
+        register(0);
+        world.runFor(MINUTE);
+        register(100);
+        world.runFor(MINUTE);
+        register(101);
+
+        StreamEpochs all = recent.report(List.of(), MINUTE);
+        assertThat(all.registry().joined()).hasSize(101);
+        assertThat(all.period()).isEqualTo(MINUTE.multipliedBy(2));
+        StreamEpochs latest = recent.report(List.of(), Duration.ofSeconds(10));
+        assertThat(latest.registry().joined()).containsOnlyKeys("b100");
+        assertThat(latest.period()).isEqualTo(MINUTE.minus(StreamEpochs.Survey.REGISTRY_LAG));
     }
 
     @Test
@@ -97,7 +114,8 @@ class RecentEpochsTest {
         register(1);
         register(1, 2);
 
-        assertThat(recent.report(List.of()).registry().joined()).containsOnlyKeys("b0");
+        assertThat(recent.report(List.of(), StreamEpochs.ALL_JOINS).registry().joined())
+                .containsOnlyKeys("b0");
     }
 
     private void register(int count) {
@@ -114,7 +132,7 @@ class RecentEpochsTest {
     }
 
     private static long version(RecentEpochs epochs) {
-        return epochs.report(List.of()).version();
+        return epochs.report(List.of(), StreamEpochs.ALL_JOINS).version();
     }
 
     private void note(long stream, long epoch) {

@@ -375,10 +375,12 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     @Override
-    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams) {
+    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<Long> streams, Duration missed) {
+        Objects.requireNonNull(missed, "the missed period must not be null");
         List<Long> ids = List.copyOf(Objects.requireNonNull(streams, "the streams must not be null"));
         return runOn(
-                loops.of(0), (clientLoop, result) -> new EpochSurvey(clientLoop, ids, epochSurveys, result).start());
+                loops.of(0),
+                (clientLoop, result) -> new EpochSurvey(clientLoop, ids, missed, epochSurveys, result).start());
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.daybook.ledger.protocol.proto.AddRequest;
 import io.daybook.ledger.protocol.proto.AddResponse;
 import io.daybook.ledger.protocol.proto.AuthMessage;
 import io.daybook.ledger.protocol.proto.BKPacketHeader;
-import io.daybook.ledger.protocol.proto.GetBookieInfoRequest;
 import io.daybook.ledger.protocol.proto.GetBookieInfoResponse;
 import io.daybook.ledger.protocol.proto.GetListOfEntriesOfLedgerRequest;
 import io.daybook.ledger.protocol.proto.GetListOfEntriesOfLedgerResponse;
@@ -120,12 +119,7 @@ final class ProtobufMessages {
                         : null;
             }
             case BOOKIE_INFO -> {
-                return in.hasGetBookieInfoRequest()
-                        ? new Request.BookieInfo(
-                                tag,
-                                in.getGetBookieInfoRequest().getRequested(),
-                                in.getGetBookieInfoRequest().getStreamsList())
-                        : null;
+                return in.hasGetBookieInfoRequest() ? EpochFields.decode(tag, in.getGetBookieInfoRequest()) : null;
             }
             case LIST_ENTRIES -> {
                 if (!in.hasGetListOfEntriesOfLedgerRequest()) {
@@ -318,10 +312,7 @@ final class ProtobufMessages {
         var out = io.daybook.ledger.protocol.proto.Request.newBuilder()
                 .setHeader(header(request.tag(), request.operation(), true));
         if (request instanceof Request.BookieInfo m) {
-            return out.setGetBookieInfoRequest(GetBookieInfoRequest.newBuilder()
-                            .setRequested(m.requested())
-                            .addAllStreams(m.streams()))
-                    .build();
+            return out.setGetBookieInfoRequest(EpochFields.encode(m)).build();
         }
         if (request instanceof Request.ListEntries m) {
             var list = GetListOfEntriesOfLedgerRequest.newBuilder().setLedgerId(m.ledgerId());

@@ -1,6 +1,8 @@
 package io.daybook.ledger.protocol;
 
+import io.daybook.ledger.StreamEpochs;
 import io.netty.buffer.ByteBuf;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -252,14 +254,18 @@ public sealed interface Request {
 
     /**
      * Reads a bookie's disk usage, or the epochs of {@code streams}. {@code requested} is a bit mask of {@link #TOTAL} and
-     * {@link #FREE}.
+     * {@link #FREE}. The epochs come with the bookies that have registered within {@code joinedWithin}.
      */
-    record BookieInfo(Tag tag, long requested, List<Long> streams) implements Request {
+    record BookieInfo(Tag tag, long requested, List<Long> streams, Duration joinedWithin) implements Request {
         public static final long TOTAL = 1;
         public static final long FREE = 2;
 
         public BookieInfo(Tag tag, long requested) {
             this(tag, requested, List.of());
+        }
+
+        public BookieInfo(Tag tag, long requested, List<Long> streams) {
+            this(tag, requested, streams, StreamEpochs.ALL_JOINS);
         }
 
         @Override
@@ -269,7 +275,7 @@ public sealed interface Request {
 
         @Override
         public BookieInfo tagged(Tag tag) {
-            return new BookieInfo(tag, requested, streams);
+            return new BookieInfo(tag, requested, streams, joinedWithin);
         }
     }
 

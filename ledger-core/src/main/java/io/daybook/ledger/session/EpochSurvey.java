@@ -18,6 +18,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +38,12 @@ public final class EpochSurvey {
     /** For how long a response shows that a bookie is reachable, even if it was too late for its survey. */
     private static final Duration REACHABLE_TIME = Duration.ofSeconds(5);
 
+    /** The reports of a survey that is delayed for longer may not cover the missed period. */
+    private static final Duration DELAY_MAX = Duration.ofSeconds(5);
+
+    /** For a longer period, all joins are requested. */
+    private static final Duration MISSED_MAX = Duration.ofDays(365);
+
     /** What the surveys of one client share. */
     public static final class History {
         // The bookies that still owe a response to an earlier survey, and are not asked.
@@ -43,10 +51,12 @@ public final class EpochSurvey {
         private final Map<BookieId, Contact> contacts = new TreeMap<>();
     }
 
-    private record Contact(long nanos, Connection connection) {}
+    private record Contact(
+            long nanos, Connection connection, @Nullable Duration sessionTimeout) {}
 
     private final ClientLoop clientLoop;
     private final List<Long> streams;
+    private final Duration joinedWithin;
     private final Promise<StreamEpochs.Survey> result;
     private final Set<BookieId> bookies = new TreeSet<>();
     private final Set<BookieId> awaited = new TreeSet<>();
@@ -54,10 +64,18 @@ public final class EpochSurvey {
     private final List<StreamEpochs> reports = new ArrayList<>();
     private int responded;
 
+    /** Creates a survey for a client that may have {@code missed} the registrations of the last period. */
     public EpochSurvey(
-            ClientLoop clientLoop, List<Long> streams, History history, Promise<StreamEpochs.Survey> result) {
+            ClientLoop clientLoop,
+            List<Long> streams,
+            Duration missed,
+            History history,
+            Promise<StreamEpochs.Survey> result) {
         this.clientLoop = clientLoop;
         this.streams = streams;
+        this.joinedWithin = missed.isNegative() || missed.compareTo(MISSED_MAX) > 0
+                ? StreamEpochs.ALL_JOINS
+                : missed.plus(StreamEpochs.Survey.REGISTRY_LAG).plus(DELAY_MAX);
         this.history = history;
         this.result = result;
     }
@@ -80,15 +98,14 @@ public final class EpochSurvey {
                 .bookies()
                 .call(
                         bookie,
-                        new Request.BookieInfo(Tag.V2, 0, streams),
+                        new Request.BookieInfo(Tag.V2, 0, streams, joinedWithin),
                         Response.BookieInfo.class,
                         clientLoop.config().readTimeout())
                 .whenComplete((response, failure) -> {
                     awaited.remove(bookie);
                     history.overdue.remove(bookie);
                     if (response != null) {
-                        history.contacts.put(
-                                bookie, new Contact(result.loop().clock().nanos(), connectionOf(response)));
+                        history.contacts.put(bookie, contactOf(response));
                     }
                 })
                 .onComplete(this::onResponse, failure -> {
@@ -98,12 +115,15 @@ public final class EpochSurvey {
                 });
     }
 
-    private static Connection connectionOf(Response.BookieInfo response) {
-        StreamEpochs report = response.epochs();
-        if (report == null || report.registry() == null) {
-            return Connection.UNKNOWN;
+    private Contact contactOf(Response.BookieInfo response) {
+        long now = result.loop().clock().nanos();
+        StreamEpochs.Registry registry =
+                response.epochs() == null ? null : response.epochs().registry();
+        if (registry == null) {
+            return new Contact(now, Connection.UNKNOWN, null);
         }
-        return report.registry().connected() ? Connection.CONNECTED : Connection.DISCONNECTED;
+        return new Contact(
+                now, registry.connected() ? Connection.CONNECTED : Connection.DISCONNECTED, registry.sessionTimeout());
     }
 
     private void onResponse(Response.BookieInfo response) {
@@ -132,12 +152,22 @@ public final class EpochSurvey {
         history.overdue.addAll(awaited);
         long now = result.loop().clock().nanos();
         history.contacts.values().removeIf(contact -> now - contact.nanos() > REACHABLE_TIME.toNanos());
-        List<Connection> reachable = bookies.stream()
+        List<Contact> reachable = bookies.stream()
                 .map(history.contacts::get)
                 .filter(Objects::nonNull)
-                .map(Contact::connection)
                 .toList();
-        result.complete(new StreamEpochs.Survey(bookies.size(), responded, reports, unlisted(), reachable));
+        Duration sessionTimeout = reachable.stream()
+                .filter(contact -> contact.connection() == Connection.CONNECTED)
+                .flatMap(contact -> Stream.ofNullable(contact.sessionTimeout()))
+                .min(Duration::compareTo)
+                .orElse(null);
+        result.complete(new StreamEpochs.Survey(
+                bookies.size(),
+                responded,
+                reports,
+                unlisted(),
+                reachable.stream().map(Contact::connection).toList(),
+                sessionTimeout));
     }
 
     private List<Duration> unlisted() {

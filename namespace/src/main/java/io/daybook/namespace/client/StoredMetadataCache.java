@@ -208,10 +208,10 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams) {
+    public CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams, Duration missed) {
         return components
                 .ledgers()
-                .surveyEpochs(streams.stream().map(StreamId::value).toList());
+                .surveyEpochs(streams.stream().map(StreamId::value).toList(), missed);
     }
 
     @Override

@@ -342,6 +342,22 @@ class WriterOutageTest {
     }
 
     @Test
+    void bookiesReportTheirSessionTimeoutAndOnlyTheRequestedJoins() {
+        cluster.bookies().subList(3, 5).forEach(bookie -> bookie.node().restart());
+        world.runFor(Duration.ofMinutes(2));
+
+        List<StreamId> streams = List.of(new StreamId(1));
+        StreamEpochs.Survey recent = world.await(client.cache().surveyEpochs(streams));
+        assertThat(recent.sessionTimeout()).isPositive();
+        assertThat(recent.reports())
+                .isNotEmpty()
+                .allMatch(report -> report.registry().joined().isEmpty());
+        assertThat(world.await(client.cache().surveyEpochs(streams, Duration.ofMinutes(2)))
+                        .reports())
+                .anyMatch(report -> report.registry().joined().size() >= 2);
+    }
+
+    @Test
     void changesTheVersionsOfTheBookiesByStartingAPreparedSegment() {
         world.await(client.configure(
                 "s",

@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
@@ -43,12 +43,12 @@ final class EpochCheck {
 
     private record Waiter(Query query, Promise<Result> result) {}
 
-    private final Function<List<StreamId>, CompletableFuture<StreamEpochs.Survey>> bookies;
+    private final BiFunction<List<StreamId>, Duration, CompletableFuture<StreamEpochs.Survey>> bookies;
     private final Loop loop;
     private final ArrayDeque<Waiter> waiting = new ArrayDeque<>();
     private boolean running;
 
-    EpochCheck(Function<List<StreamId>, CompletableFuture<StreamEpochs.Survey>> bookies, Loop loop) {
+    EpochCheck(BiFunction<List<StreamId>, Duration, CompletableFuture<StreamEpochs.Survey>> bookies, Loop loop) {
         this.bookies = bookies;
         this.loop = loop;
     }
@@ -85,7 +85,11 @@ final class EpochCheck {
     private Promise<?> survey(List<Waiter> waiters) {
         List<StreamId> streams =
                 waiters.stream().map(waiter -> waiter.query().stream()).toList();
-        Promise<StreamEpochs.Survey> survey = Async.on(loop, () -> loop.adopt(bookies.apply(streams)));
+        Duration missed = waiters.stream()
+                .map(waiter -> missedBy(waiter.query()))
+                .max(Duration::compareTo)
+                .orElseThrow();
+        Promise<StreamEpochs.Survey> survey = Async.on(loop, () -> loop.adopt(bookies.apply(streams, missed)));
         survey.onComplete(
                 responses -> {
                     for (int i = 0; i < waiters.size(); i++) {
@@ -96,6 +100,10 @@ final class EpochCheck {
         return survey;
     }
 
+    private Duration missedBy(Query query) {
+        return Duration.ofNanos(loop.clock().nanos() - query.sinceNanos());
+    }
+
     private Result decide(Query query, StreamEpochs.Survey survey, int index) {
         if (survey.responded() == 0 && survey.bookies() > 0) {
             return Result.UNREACHABLE;
@@ -103,7 +111,7 @@ final class EpochCheck {
         if (survey.reports().stream().anyMatch(report -> report.epochs().get(index) >= query.newEpoch())) {
             return Result.SUPERSEDED;
         }
-        Duration missed = Duration.ofNanos(loop.clock().nanos() - query.sinceNanos());
+        Duration missed = missedBy(query);
         long complete = survey.reports().stream()
                 .filter(report -> report.period().compareTo(missed) > 0)
                 .count();

@@ -4,6 +4,7 @@ import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.StreamEpochs.Connection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
@@ -40,8 +41,9 @@ final class IsolationCheck {
         startNanos = OptionalLong.of(start);
     }
 
-    /** @param sessionTimeout how long a bookie may need to notice that it has lost the metadata store */
-    void onSurvey(StreamEpochs.Survey bookies, boolean anyProxyResponds, Duration sessionTimeout, long nowNanos) {
+    /** @param ownTimeout this proxy's session timeout, which applies if no connected bookie reports its own */
+    void onSurvey(StreamEpochs.Survey bookies, boolean anyProxyResponds, Duration ownTimeout, long nowNanos) {
+        Duration sessionTimeout = Objects.requireNonNullElse(bookies.sessionTimeout(), ownTimeout);
         startNanos = OptionalLong.of(startNanos.orElse(nowNanos));
         boolean noticed = nowNanos - startNanos.getAsLong() >= sessionTimeout.toNanos();
         List<Connection> reachable = bookies.reachable();

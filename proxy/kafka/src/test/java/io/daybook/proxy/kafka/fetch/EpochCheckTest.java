@@ -38,7 +38,7 @@ class EpochCheckTest {
     void combinesConcurrentChecksIntoRequestsOfLimitedSize() {
         List<Integer> sizes = new ArrayList<>();
         EpochCheck check = new EpochCheck(
-                streams -> {
+                (streams, missed) -> {
                     sizes.add(streams.size());
                     StreamEpochs report = new StreamEpochs(
                             LONGER, streams.stream().map(id -> id.value() % 7).toList());
@@ -53,6 +53,28 @@ class EpochCheckTest {
         for (int id = 1; id <= 2_500; id++) {
             assertThat(results.get(id - 1)).isCompletedWithValue(id % 7 >= 5 ? Result.SUPERSEDED : Result.UNCHANGED);
         }
+    }
+
+    @Test
+    void asksForTheLongestPeriodThatACallerHasMissed() {
+        List<Duration> requested = new ArrayList<>();
+        EpochCheck check = new EpochCheck(
+                (streams, missed) -> {
+                    requested.add(missed);
+                    return CompletableFuture.completedFuture(new StreamEpochs.Survey(1, 0, List.of()));
+                },
+                loop);
+        List<CompletableFuture<Result>> results = new ArrayList<>();
+        loop.execute(() -> LongStream.of(1, 3, 2)
+                .forEach(hours -> results.add(check.check(new EpochCheck.Query(
+                        new StreamId(1),
+                        5,
+                        2,
+                        loop.clock().nanos() - Duration.ofHours(hours).toNanos())))));
+        world.runUntilIdle();
+
+        assertThat(results).allMatch(CompletableFuture::isDone);
+        assertThat(requested).map(Duration::toHours).containsExactly(3L);
     }
 
     @Test
@@ -86,7 +108,8 @@ class EpochCheckTest {
     }
 
     private Result result(StreamEpochs.Survey survey) {
-        return world.await(new EpochCheck(streams -> CompletableFuture.completedFuture(survey), loop).check(query(1)));
+        return world.await(
+                new EpochCheck((streams, missed) -> CompletableFuture.completedFuture(survey), loop).check(query(1)));
     }
 
     private EpochCheck.Query query(long stream) {

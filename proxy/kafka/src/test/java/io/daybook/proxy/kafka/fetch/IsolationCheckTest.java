@@ -41,6 +41,13 @@ class IsolationCheckTest {
     }
 
     @Test
+    void waitsForBookiesWithALongerSessionTimeout() {
+        Survey connected = new Survey(1, 0, List.of(), List.of(), List.of(CONNECTED), Duration.ofSeconds(90));
+        assertThat(after(90, connected, true)).isFalse();
+        assertThat(after(3, connected, true)).isTrue();
+    }
+
+    @Test
     void ignoresBookiesThatAreBrieflySilent() {
         assertThat(after(2, survey(3), true)).isFalse();
         assertThat(after(1, survey(3, UNKNOWN, UNKNOWN, UNKNOWN), true)).isFalse();
