@@ -107,6 +107,9 @@ public record StreamEpochs(
         /** The client reads the registry only after it has been notified of a change. */
         public static final Duration REGISTRY_LAG = Duration.ofSeconds(10);
 
+        /** A survey that takes longer can lack bookies that have joined in the requested period. */
+        public static final Duration DELAY_MAX = Duration.ofSeconds(5);
+
         public Survey {
             reports = List.copyOf(reports);
             unlisted = List.copyOf(unlisted);

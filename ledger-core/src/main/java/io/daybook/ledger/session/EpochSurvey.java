@@ -38,9 +38,6 @@ public final class EpochSurvey {
     /** For how long a response shows that a bookie is reachable, even if it was too late for its survey. */
     private static final Duration REACHABLE_TIME = Duration.ofSeconds(5);
 
-    /** The reports of a survey that is delayed for longer may not cover the missed period. */
-    private static final Duration DELAY_MAX = Duration.ofSeconds(5);
-
     /** For a longer period, all joins are requested. */
     private static final Duration MISSED_MAX = Duration.ofDays(365);
 
@@ -75,7 +72,7 @@ public final class EpochSurvey {
         this.streams = streams;
         this.joinedWithin = missed.isNegative() || missed.compareTo(MISSED_MAX) > 0
                 ? StreamEpochs.ALL_JOINS
-                : missed.plus(StreamEpochs.Survey.REGISTRY_LAG).plus(DELAY_MAX);
+                : missed.plus(StreamEpochs.Survey.REGISTRY_LAG).plus(StreamEpochs.Survey.DELAY_MAX);
         this.history = history;
         this.result = result;
     }

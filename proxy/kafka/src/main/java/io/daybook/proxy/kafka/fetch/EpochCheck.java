@@ -85,6 +85,7 @@ final class EpochCheck {
     private Promise<?> survey(List<Waiter> waiters) {
         List<StreamId> streams =
                 waiters.stream().map(waiter -> waiter.query().stream()).toList();
+        long startNanos = loop.clock().nanos();
         Duration missed = waiters.stream()
                 .map(waiter -> missedBy(waiter.query()))
                 .max(Duration::compareTo)
@@ -92,6 +93,11 @@ final class EpochCheck {
         Promise<StreamEpochs.Survey> survey = Async.on(loop, () -> loop.adopt(bookies.apply(streams, missed)));
         survey.onComplete(
                 responses -> {
+                    if (loop.clock().nanos() - startNanos >= StreamEpochs.Survey.DELAY_MAX.toNanos()) {
+                        // This process has been paused, so the next round asks again.
+                        waiting.addAll(waiters);
+                        return;
+                    }
                     for (int i = 0; i < waiters.size(); i++) {
                         waiters.get(i).result().complete(decide(waiters.get(i).query(), responses, i));
                     }

@@ -9,6 +9,7 @@ import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -53,6 +54,21 @@ class EpochCheckTest {
         for (int id = 1; id <= 2_500; id++) {
             assertThat(results.get(id - 1)).isCompletedWithValue(id % 7 >= 5 ? Result.SUPERSEDED : Result.UNCHANGED);
         }
+    }
+
+    @Test
+    void repeatsASurveyThatWasDelayed() {
+        List<CompletableFuture<StreamEpochs.Survey>> surveys =
+                List.of(new CompletableFuture<>(), new CompletableFuture<>());
+        Iterator<CompletableFuture<StreamEpochs.Survey>> next = surveys.iterator();
+        CompletableFuture<Result> result = new EpochCheck((streams, missed) -> next.next(), loop).check(query(1));
+        world.runFor(StreamEpochs.Survey.DELAY_MAX.multipliedBy(2));
+
+        List<StreamEpochs> reports = List.of(SAME, SAME, RESTARTED);
+        surveys.get(0).complete(new StreamEpochs.Survey(3, 3, reports));
+        surveys.get(1).complete(new StreamEpochs.Survey(3, 3, reports, List.of(MISSED, MISSED), List.of()));
+
+        assertThat(world.await(result)).isEqualTo(Result.INCOMPLETE);
     }
 
     @Test
