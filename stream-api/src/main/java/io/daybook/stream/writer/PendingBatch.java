@@ -8,6 +8,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.record.AdaptiveCompression;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchStamp;
 import io.daybook.stream.record.EncodedRecords;

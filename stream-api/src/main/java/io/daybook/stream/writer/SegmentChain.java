@@ -17,6 +17,7 @@ import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.record.AdaptiveCompression;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.writer.SegmentLedgers.Successor;
 import java.time.Duration;

@@ -86,6 +86,7 @@ final class AppendPipeline {
     private Loop.@Nullable Timer reconnect;
     private Loop.@Nullable Timer linger;
     private boolean sendPartialBatch;
+    private boolean sendScheduled;
     private boolean started;
 
     /** The failure of the append at which the writer has stopped. Nothing is sent after it. */
@@ -130,7 +131,17 @@ final class AppendPipeline {
             }
         }
         waiting.add(append);
-        send();
+        // The first append opens the session immediately.
+        if (session == null || waiting.fillsBatch()) {
+            send();
+        } else if (!sendScheduled) {
+            // Otherwise the first append of a burst would take a request for itself, and make the others wait.
+            sendScheduled = true;
+            pool.loop().afterPass(() -> {
+                sendScheduled = false;
+                send();
+            });
+        }
     }
 
     /** Sends the waiting appends without waiting for a full batch. */

@@ -12,6 +12,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.record.AdaptiveCompression;
 import io.daybook.stream.record.EncodedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class WaitingAppends {
 
     private static final Entropy ENTROPY = new SecureEntropy();
 
-    private final Codec codec;
+    private final AdaptiveCompression compression;
     private final ProxiedRequest identity;
     private long batchBytesMax;
     private final ArrayDeque<Append> appends = new ArrayDeque<>();
@@ -66,7 +67,7 @@ final class WaitingAppends {
 
     WaitingAppends(StreamConfig stream, DataSize targetBatchSize, ProxiedRequest identity) {
         this.identity = identity;
-        this.codec = stream.codec();
+        this.compression = new AdaptiveCompression(stream.codec());
         // Leaves room for the framing of the records.
         this.batchBytesMax =
                 Math.min(targetBatchSize.bytes(), stream.batchSizeMax().bytes() / 2);
@@ -238,7 +239,7 @@ final class WaitingAppends {
     }
 
     private Batch batchOf(List<Append> parts, long sequence, boolean whole, long createdNanos) {
-        List<LogRecord> records = new ArrayList<>();
+        List<LogRecord> records = new ArrayList<>(parts.size());
         long size = 0;
         for (Append part : parts) {
             records.addAll(part.records());
@@ -278,9 +279,17 @@ final class WaitingAppends {
      * depends on the preceding records.
      */
     private List<LogRecord> encode(List<LogRecord> records) {
-        return records.stream().allMatch(record -> record.txid() == LogRecord.NO_TXID)
-                ? EncodedRecords.encode(records, codec)
-                : records;
+        for (LogRecord record : records) {
+            if (record.txid() != LogRecord.NO_TXID) {
+                return records;
+            }
+        }
+        Codec codec = compression.next();
+        EncodedRecords encoded = EncodedRecords.encode(records, codec);
+        if (codec != Codec.NONE) {
+            compression.onAttempt(encoded.body().codec() == codec);
+        }
+        return encoded;
     }
 
     /**

@@ -135,6 +135,15 @@ class ProxyWriterTest {
     }
 
     @Test
+    void sendsABurstOfAppendsInOneRequest() {
+        Awaiting.real(append("a"));
+
+        proxy.call(() -> CompletableFuture.allOf(append("b"), append("c"), append("d")));
+
+        assertThat(stream.records).as("the first record of each request").containsExactly("a", "b");
+    }
+
+    @Test
     void resendsToAnotherProxyIfOneDoesNotRespond() {
         stream.sessionFailures.add(NO_RESPONSE);
         try (ScriptedProxy two = new ScriptedProxy(stream, ProxyClientConfig.DEFAULT, 2)) {

@@ -1,4 +1,4 @@
-package io.daybook.stream.writer;
+package io.daybook.stream.record;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

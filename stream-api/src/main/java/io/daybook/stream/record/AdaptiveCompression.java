@@ -1,4 +1,4 @@
-package io.daybook.stream.writer;
+package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
 
@@ -7,9 +7,9 @@ import io.daybook.stream.Codec;
  * attempts it backs off exponentially, down to one batch in 64, so that a stream of compressed or encrypted data does
  * not waste CPU time.
  *
- * <p>Thread safety: confined to the stream's loop.
+ * <p>Thread safety: confined to the writer's loop.
  */
-final class AdaptiveCompression {
+public final class AdaptiveCompression {
     private static final int SKIP_MAX = 63;
 
     private final Codec codec;
@@ -18,12 +18,12 @@ final class AdaptiveCompression {
     // The number of batches that remain to be skipped before the next attempt.
     private int remainingSkips;
 
-    AdaptiveCompression(Codec codec) {
+    public AdaptiveCompression(Codec codec) {
         this.codec = codec;
     }
 
     /** Returns the codec to try on the next batch, or NONE to skip the attempt. */
-    Codec next() {
+    public Codec next() {
         if (remainingSkips > 0) {
             remainingSkips--;
             return Codec.NONE;
@@ -32,7 +32,7 @@ final class AdaptiveCompression {
     }
 
     /** Records whether an attempt made its batch smaller. */
-    void onAttempt(boolean shrank) {
+    public void onAttempt(boolean shrank) {
         backoffBatches = shrank ? 0 : Math.min(SKIP_MAX, 2 * backoffBatches + 1);
         remainingSkips = backoffBatches;
     }
