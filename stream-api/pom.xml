@@ -34,6 +34,10 @@
       <artifactId>zstd-jni</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.daybook</groupId>
       <artifactId>daybook-sim</artifactId>
       <type>test-jar</type>

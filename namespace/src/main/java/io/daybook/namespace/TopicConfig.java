@@ -15,13 +15,31 @@ import org.jspecify.annotations.Nullable;
  * @param declared Kafka's topic configs as a client has set them. A value is outdated if the setting of the stream that
  *     it determines was changed by other means. Only partition 0 stores these configs.
  * @param replicationFactor the number of replicas that a Kafka client has requested, which does not affect storage
+ * @param kafkaBatches whether the partitions can store the compressed batches of Kafka producers. The namespace decides this.
  * @hidden
  */
 @Internal
-public record TopicConfig(StreamConfig stream, Cleanup cleanup, Map<String, String> declared, int replicationFactor) {
+public record TopicConfig(
+        StreamConfig stream,
+        Cleanup cleanup,
+        Map<String, String> declared,
+        int replicationFactor,
+        boolean kafkaBatches) {
+    public static final String COMPRESSION_TYPE = "compression.type";
+
+    /** The compression type that keeps the codec of each producer. */
+    public static final String PRODUCER_COMPRESSION = "producer";
+
+    /** The compression type that keeps no codec. */
+    public static final String UNCOMPRESSED = "uncompressed";
 
     public TopicConfig {
         declared = Map.copyOf(declared);
+    }
+
+    /** Creates a configuration without Kafka batches. */
+    public TopicConfig(StreamConfig stream, Cleanup cleanup, Map<String, String> declared, int replicationFactor) {
+        this(stream, cleanup, declared, replicationFactor, false);
     }
 
     /** Creates a configuration in which a Kafka client has set nothing. */
@@ -49,21 +67,30 @@ public record TopicConfig(StreamConfig stream, Cleanup cleanup, Map<String, Stri
     }
 
     public TopicConfig withStream(StreamConfig next) {
-        return new TopicConfig(next, cleanup, declared, replicationFactor);
+        return new TopicConfig(next, cleanup, declared, replicationFactor, kafkaBatches);
     }
 
     public TopicConfig withCleanup(Cleanup next) {
-        return new TopicConfig(stream, next, declared, replicationFactor);
+        return new TopicConfig(stream, next, declared, replicationFactor, kafkaBatches);
     }
 
     public TopicConfig withReplicationFactor(int next) {
-        return new TopicConfig(stream, cleanup, declared, next);
+        return new TopicConfig(stream, cleanup, declared, next, kafkaBatches);
+    }
+
+    public TopicConfig withKafkaBatches(boolean next) {
+        return new TopicConfig(stream, cleanup, declared, replicationFactor, next);
+    }
+
+    /** Returns the compression type that is in effect. Batches with another codec reach consumers uncompressed. */
+    public String compressionType() {
+        return kafkaBatches ? declared.getOrDefault(COMPRESSION_TYPE, PRODUCER_COMPRESSION) : UNCOMPRESSED;
     }
 
     /** Returns a copy in which a config is declared with a value, or is not declared if the value is null. */
     public TopicConfig withDeclared(String name, @Nullable String value) {
         Map<String, String> next = new TreeMap<>(declared);
         next.compute(name, (same, old) -> value);
-        return new TopicConfig(stream, cleanup, next, replicationFactor);
+        return new TopicConfig(stream, cleanup, next, replicationFactor, kafkaBatches);
     }
 }

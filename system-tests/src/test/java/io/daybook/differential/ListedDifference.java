@@ -61,7 +61,7 @@ public enum ListedDifference {
     MISSING_TIMESTAMP("A missing one becomes the append time", "timestamp is missing: Kafka true, Daybook false"),
     /** {@link FetchSteps} applies the size limit. */
     RESPONSES(
-            "are uncompressed, can be smaller",
+            "are uncompressed [by default](#compression), can be smaller",
             "fetched codec: Kafka gzip, Daybook none|default of compression.type: .*");
 
     private final String quote;

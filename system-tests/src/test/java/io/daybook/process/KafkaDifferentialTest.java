@@ -67,7 +67,9 @@ final class KafkaDifferentialTest {
         long first = NumberProperty.asSeed("daybook.seed", 1);
         withBrokers((kafka, proxy) -> {
             EdgeCases.compare(first - 1, kafka, proxy.kafkaAddress());
-            assertAll(LongStream.range(first, first + FIXED_SEEDS).mapToObj(seed -> () -> compare(seed, kafka, proxy)));
+            compareSeeds(first, kafka, proxy);
+            proxy.enableKafkaBatches();
+            compareSeeds(first + FIXED_SEEDS / 2, kafka, proxy);
         });
     }
 
@@ -77,8 +79,19 @@ final class KafkaDifferentialTest {
     void freshSeedsShowOnlyListedDifferences() throws Exception {
         Duration duration = Duration.ofSeconds(
                 NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
-        withBrokers(
-                (kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
+        withBrokers((kafka, proxy) -> {
+            long start = System.nanoTime();
+            Soak.repeat("KafkaDifferentialTest", duration, seed -> {
+                if (System.nanoTime() - start > duration.toNanos() / 2) {
+                    proxy.enableKafkaBatches();
+                }
+                compare(seed, kafka, proxy);
+            });
+        });
+    }
+
+    private void compareSeeds(long first, String kafka, KafkaProxyProcess proxy) {
+        assertAll(LongStream.range(first, first + FIXED_SEEDS / 2).mapToObj(seed -> () -> compare(seed, kafka, proxy)));
     }
 
     private void compare(long seed, String kafka, KafkaProxyProcess proxy) throws IOException, InterruptedException {

@@ -61,10 +61,23 @@ final class KafkaProxyProcess implements AutoCloseable {
         return kafkaAddress;
     }
 
+    String httpAddress() {
+        return httpAddress;
+    }
+
+    /** Lets new topics keep the compression of their producers. */
+    void enableKafkaBatches() throws IOException, InterruptedException {
+        run(List.of("cluster", "enable", "kafka-batches", "--yes", "--metadata", metadata));
+    }
+
     /** Runs {@code daybook proxy drain} with the given options. */
     void drain(String... options) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(List.of("proxy", "drain", httpAddress));
         arguments.addAll(List.of(options));
+        run(arguments);
+    }
+
+    private void run(List<String> arguments) throws IOException, InterruptedException {
         try (DaybookProcess command = DaybookProcess.start(log.resolveSibling("commands.log"), arguments)) {
             assertThat(command.exitCode()).as(command.errors()).isZero();
         }

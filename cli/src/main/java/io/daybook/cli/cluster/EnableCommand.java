@@ -19,10 +19,13 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "enable",
         description =
-                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits all features.",
+                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits merge.",
         footer = {"", "Example: daybook cluster enable merge --dry-run"})
 final class EnableCommand extends ConnectedCommand {
-    @Parameters(paramLabel = "FEATURE", description = "merge: merge small adjacent segments into one ledger")
+    @Parameters(
+            paramLabel = "FEATURE",
+            description =
+                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics, whose consumers then need the same codec")
     private String label = "";
 
     @Mixin

@@ -48,11 +48,11 @@ public final class NamespaceFeatures {
      */
     public record Lacking(List<String> servers, List<String> clients) {}
 
-    /** A new namespace permits all features. */
+    /** A new namespace permits the features that no application can notice. */
     static byte[] policyOfNewNamespace() {
         return NamespacePolicy.newBuilder()
                 .setFormat(1)
-                .addAllFeatures(StreamFeature.supported())
+                .addFeatures(StreamFeature.MERGE.stored())
                 .build()
                 .toByteArray();
     }

@@ -3,6 +3,7 @@ package io.daybook.namespace.metadata;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.TopicCleanup;
@@ -26,7 +27,8 @@ final class TopicConfigFormat {
                                 null);
                 },
                 TopicMetadata.declaredConfigs(partition),
-                TopicMetadata.replicationFactor(partition));
+                TopicMetadata.replicationFactor(partition),
+                StreamFeature.KAFKA_BATCHES.isSetIn(partition));
     }
 
     static StreamMetadata write(StreamMetadata partition, TopicConfig config) {
@@ -35,7 +37,10 @@ final class TopicConfigFormat {
         Map<String, String> declared = first ? config.declared() : Map.of();
         return TopicMetadata.configured(
                 TopicMetadata.declared(
-                        partition, declared, first ? config.replicationFactor() : 1, config.cleanup() == Cleanup.NONE),
+                        config.kafkaBatches() ? StreamFeature.KAFKA_BATCHES.addedTo(partition) : partition,
+                        declared,
+                        first ? config.replicationFactor() : 1,
+                        config.cleanup() == Cleanup.NONE),
                 config.effective(),
                 config.stream(),
                 switch (config.cleanup()) {

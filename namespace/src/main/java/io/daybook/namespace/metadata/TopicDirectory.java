@@ -19,6 +19,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.ContestedName;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.TopicMetadata;
@@ -98,6 +99,18 @@ public final class TopicDirectory {
     public Promise<TopicInfo> create(String name, int partitions, TopicConfig config) {
         Topics.checkName(name);
         Topics.checkPartitionCount(partitions);
+        boolean wanted = !TopicConfig.UNCOMPRESSED.equals(config.declared().get(TopicConfig.COMPRESSION_TYPE));
+        return MetadataRetry.run(
+                        loop, "create topic '%s'".formatted(name), Outcome.NOT_APPLIED, this::permitsKafkaBatches)
+                .thenCompose(
+                        permitted -> createPartitions(name, partitions, config.withKafkaBatches(permitted && wanted)));
+    }
+
+    private Promise<Boolean> permitsKafkaBatches() {
+        return new NamespaceFeatures(store, layout, loop).isEnabled(StreamFeature.KAFKA_BATCHES);
+    }
+
+    private Promise<TopicInfo> createPartitions(String name, int partitions, TopicConfig config) {
         List<StreamId> ids = newIds(partitions);
         List<StreamMetadata> all = new ArrayList<>();
         all.add(TopicMetadata.grown(newStream(ids.get(0), name, config), ids.subList(1, partitions)));
@@ -192,7 +205,8 @@ public final class TopicDirectory {
 
     private List<StreamMetadata> newPartitions(StreamMetadata first, int from, List<StreamId> ids) {
         TopicConfig shared = TopicConfigFormat.read(first);
-        TopicConfig config = new TopicConfig(shared.stream().withInitialOffset(0), shared.cleanup());
+        TopicConfig config = new TopicConfig(shared.stream().withInitialOffset(0), shared.cleanup())
+                .withKafkaBatches(shared.kafkaBatches());
         List<StreamMetadata> partitions = new ArrayList<>();
         for (StreamId id : ids) {
             int index = from + partitions.size();
@@ -228,8 +242,26 @@ public final class TopicDirectory {
         return change(
                 "configure topic '%s'".formatted(name),
                 () -> lookups.readAll(name, id)
-                        .thenCompose(all -> Async.forEach(
-                                loop, configurations(all, change), 1, transaction -> store.multi(transaction, loop))));
+                        .thenCombine(
+                                permitsKafkaBatches(),
+                                (all, permitted) -> configurations(
+                                        all,
+                                        permitted
+                                                ? addingKafkaBatches(all.get(0).value(), change)
+                                                : change))
+                        .thenCompose(transactions ->
+                                Async.forEach(loop, transactions, 1, transaction -> store.multi(transaction, loop))));
+    }
+
+    /** Gives all partitions the feature if the topic has it, or if {@code change} sets a new compression type that needs it. */
+    private static UnaryOperator<TopicConfig> addingKafkaBatches(
+            StreamMetadata first, UnaryOperator<TopicConfig> change) {
+        TopicConfig before = TopicConfigFormat.read(first);
+        String type =
+                change.apply(before).declared().getOrDefault(TopicConfig.COMPRESSION_TYPE, TopicConfig.UNCOMPRESSED);
+        boolean requested = !type.equals(TopicConfig.UNCOMPRESSED)
+                && !type.equals(before.declared().get(TopicConfig.COMPRESSION_TYPE));
+        return config -> change.apply(config).withKafkaBatches(before.kafkaBatches() || requested);
     }
 
     /**

@@ -24,7 +24,11 @@ final class Jars {
 
     /** Returns the dependencies that an application inherits from a shaded client. */
     static List<Path> clientDependencies() {
-        return containing("org.slf4j.Logger", "net.jpountz.lz4.LZ4Factory", "com.github.luben.zstd.Zstd");
+        return containing(
+                "org.slf4j.Logger",
+                "net.jpountz.lz4.LZ4Factory",
+                "com.github.luben.zstd.Zstd",
+                "org.xerial.snappy.Snappy");
     }
 
     /** Returns the unshaded direct client, without Netty. */

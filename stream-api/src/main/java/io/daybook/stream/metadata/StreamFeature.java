@@ -14,7 +14,10 @@ import java.util.Locale;
 @Internal
 public enum StreamFeature {
     /** A segment can replace several. A reader without this feature would take that for a metadata restore. */
-    MERGE(Feature.FEATURE_MERGE);
+    MERGE(Feature.FEATURE_MERGE),
+
+    /** The compressed records of a Kafka producer are stored unchanged. Kafka consumers then need the producer's codec. */
+    KAFKA_BATCHES(Feature.FEATURE_KAFKA_BATCHES);
 
     private final Feature stored;
 
@@ -28,7 +31,7 @@ public enum StreamFeature {
 
     /** Returns the name in commands and messages. */
     public String label() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Returns the stored form of all features of this release. */
@@ -38,6 +41,11 @@ public enum StreamFeature {
 
     public boolean isSetIn(StreamMetadata stream) {
         return stream.stored().getFeaturesList().contains(stored);
+    }
+
+    /** Returns the metadata with this feature. */
+    public StreamMetadata addedTo(StreamMetadata stream) {
+        return isSetIn(stream) ? stream : stream.with(this::setIn);
     }
 
     void setIn(StreamMetadata.Draft draft) {

@@ -113,6 +113,36 @@ public record BatchHeader(
         return (flags & RecordFormat.FLAG_TXIDS) != 0;
     }
 
+    /** Returns whether the body is a {@link KafkaBody}. */
+    public boolean hasKafkaBody() {
+        return (flags & RecordFormat.FLAG_KAFKA_BODY) != 0;
+    }
+
+    /** Returns the header for the same records in another form. */
+    BatchHeader withBody(Codec nextCodec, boolean kafkaBody, int crc, int length) {
+        int others = flags & ~(RecordFormat.FLAG_CODEC | RecordFormat.FLAG_KAFKA_BODY);
+        return new BatchHeader(
+                control,
+                nextCodec,
+                others | nextCodec.number() | (kafkaBody ? RecordFormat.FLAG_KAFKA_BODY : 0),
+                headerLength,
+                crc,
+                streamId,
+                seq,
+                epoch,
+                baseOffset,
+                recordCount,
+                length,
+                bodyLengthUncompressed,
+                snapshotEntry,
+                timestamp,
+                firstTxid,
+                lastTxid,
+                fence,
+                maxEventTime,
+                frames);
+    }
+
     /** Returns whether each record stores its offset relative to the base offset. Reserved for compacted segments. */
     public boolean sparse() {
         return (flags & RecordFormat.FLAG_SPARSE) != 0;

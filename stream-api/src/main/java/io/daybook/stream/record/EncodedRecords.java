@@ -33,10 +33,16 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
 
     private final EncodedBody body;
     private final RecordSummary summary;
+    private final @Nullable KafkaBody kafkaBody;
     private volatile @Nullable List<LogRecord> decoded;
 
     /** Takes ownership of {@code summary}, which must not change afterwards. */
     EncodedRecords(EncodedBody body, RecordSummary summary) {
+        this(body, summary, null);
+    }
+
+    private EncodedRecords(EncodedBody body, RecordSummary summary, @Nullable KafkaBody kafkaBody) {
+        this.kafkaBody = kafkaBody;
         this.body = body;
         this.summary = summary;
     }
@@ -154,7 +160,17 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
     }
 
-    /** Returns the body as it was received, which is also its stored form. */
+    /** Returns the same records, which a direct writer stores as {@code stored}. The stream must have the feature for that. */
+    public EncodedRecords storedAs(KafkaBody stored) {
+        return new EncodedRecords(body, summary, stored);
+    }
+
+    /** Returns whether the records are stored as a {@link KafkaBody}. */
+    public boolean hasKafkaBody() {
+        return kafkaBody != null;
+    }
+
+    /** Returns the body as it was received, which is also its stored form unless there is a {@link KafkaBody}. */
     public EncodedBody body() {
         return body;
     }
@@ -242,8 +258,17 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                 stamp.fence(),
                 stamp.eventTimes() ? summary.eventTimes().maxAfter(stamp) : LogRecord.NO_EVENT_TIME,
                 frames);
-        ByteBuf bytes = allocator.directBuffer(headerLength + body.bytes().length);
-        bytes.writerIndex(headerLength).writeBytes(body.bytes());
+        byte[] stored = body.bytes();
+        if (kafkaBody != null) {
+            stored = kafkaBody.bytes();
+            header = header.withBody(
+                    Codec.NONE,
+                    true,
+                    RecordFormat.crc(Unpooled.wrappedBuffer(stored), 0, stored.length),
+                    stored.length);
+        }
+        ByteBuf bytes = allocator.directBuffer(headerLength + stored.length);
+        bytes.writerIndex(headerLength).writeBytes(stored);
         RecordFormat.writeHeader(bytes, header);
         return new RecordBatch(header, bytes);
     }

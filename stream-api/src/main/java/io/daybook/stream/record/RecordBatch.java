@@ -7,6 +7,7 @@ import io.daybook.stream.memory.ClientMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,6 +40,26 @@ public final class RecordBatch implements AutoCloseable {
             entry.release();
             throw invalid;
         }
+    }
+
+    /** Returns a batch in the form that every release can read. Only one with a {@link KafkaBody} is converted. */
+    public static StoredBatch withoutKafkaBody(StoredBatch batch) {
+        BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes()));
+        if (!header.hasKafkaBody()) {
+            return batch;
+        }
+        ByteBuf plain = KafkaBody.expand(
+                batch.bytes(), header.headerLength(), header.recordCount(), header.bodyLengthUncompressed());
+        byte[] compressed = Compression.compress(Codec.LZ4, plain.array(), plain.readableBytes());
+        ByteBuf body = compressed == null ? plain : Unpooled.wrappedBuffer(compressed);
+        int length = body.readableBytes();
+        ByteBuf bytes = Unpooled.wrappedBuffer(new byte[header.headerLength() + length])
+                .setBytes(header.headerLength(), body, 0, length);
+        RecordFormat.writeHeader(
+                bytes,
+                header.withBody(
+                        compressed == null ? Codec.NONE : Codec.LZ4, false, RecordFormat.crc(body, 0, length), length));
+        return new StoredBatch(batch.firstOffset(), batch.count(), bytes.array());
     }
 
     public BatchHeader header() {
@@ -156,6 +177,9 @@ public final class RecordBatch implements AutoCloseable {
     }
 
     private ByteBuf body() {
+        if (header.hasKafkaBody()) {
+            return KafkaBody.expand(bodyBytes(), 0, header.recordCount(), header.bodyLengthUncompressed());
+        }
         int index = bytes.readerIndex() + header.headerLength();
         if (header.codec() == Codec.NONE) {
             return bytes.retainedSlice(index, header.bodyLength());

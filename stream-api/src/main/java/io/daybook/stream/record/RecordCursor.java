@@ -26,6 +26,7 @@ public final class RecordCursor {
     // Null for the body of an append request, which has no batch yet.
     private final @Nullable BatchHeader header;
     private final ByteBuffer bytes;
+    private final int start;
     private final int end;
     private final int count;
     private final boolean eventTimes;
@@ -57,7 +58,8 @@ public final class RecordCursor {
     private RecordCursor(@Nullable BatchHeader header, ByteBuffer bytes, int count, long firstTxid, long lastTxid) {
         this.header = header;
         this.bytes = bytes;
-        this.recordEnd = bytes.position();
+        this.start = bytes.position();
+        this.recordEnd = start;
         this.end = bytes.limit();
         this.count = count;
         this.eventTimes = header == null || header.eventTimes();
@@ -75,14 +77,27 @@ public final class RecordCursor {
      * @throws StreamException.Unsupported if a later release wrote the batch
      */
     public static RecordCursor of(StoredBatch batch) {
-        BatchHeader header;
         try (RecordBatch parsed = RecordBatch.parse(Unpooled.wrappedBuffer(batch.bytes()))) {
-            header = parsed.header();
+            return of(parsed.header(), batch);
         }
+    }
+
+    /** Like {@link #of(StoredBatch)}, for a batch from a reader, which has already verified the checksum of the body. */
+    public static RecordCursor ofVerified(StoredBatch batch) {
+        return of(RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes())), batch);
+    }
+
+    private static RecordCursor of(BatchHeader header, StoredBatch batch) {
         RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
         byte[] plain = batch.bytes();
         int from = header.headerLength();
         int length = header.control() ? 0 : header.bodyLengthUncompressed();
+        if (header.hasKafkaBody()) {
+            return of(
+                    header,
+                    KafkaBody.expand(batch.bytes(), from, header.recordCount(), length)
+                            .nioBuffer());
+        }
         if (header.codec() != Codec.NONE && length > 0) {
             plain = new byte[length];
             Compression.decompress(header.codec(), batch.bytes(), from, plain, 0, length);
@@ -140,6 +155,13 @@ public final class RecordCursor {
         }
         readContent();
         return true;
+    }
+
+    /** Moves before the first record. */
+    public void rewind() {
+        record = -1;
+        recordEnd = start;
+        txid = firstTxid;
     }
 
     private void readContent() {
@@ -208,6 +230,12 @@ public final class RecordCursor {
     /** Copies the field at {@code fieldIndex}, which must not be null, into {@code to} from index {@code at} on. */
     public void copy(int fieldIndex, int length, byte[] to, int at) {
         bytes.get(fieldIndex, to, at, length);
+    }
+
+    /** Appends the field at {@code fieldIndex}, which must not be null, to a buffer. */
+    public void copy(int fieldIndex, int length, ByteBuffer to) {
+        int at = to.position();
+        to.put(at, bytes, fieldIndex, length).position(at + length);
     }
 
     /** Returns a copy of the current record. */

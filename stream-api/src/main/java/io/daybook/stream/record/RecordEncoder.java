@@ -35,7 +35,12 @@ public final class RecordEncoder {
      * @param sizeHint the expected size of the encoded records in bytes
      */
     public RecordEncoder(int sizeHint) {
-        this.bytes = Unpooled.buffer(Math.min(sizeHint, RecordFormat.BODY_BYTES_MAX));
+        this(Unpooled.buffer(Math.min(sizeHint, RecordFormat.BODY_BYTES_MAX)));
+    }
+
+    /** Creates an encoder that borrows an empty, unpooled heap buffer until {@link #finish}. */
+    public RecordEncoder(ByteBuf scratch) {
+        this.bytes = scratch;
     }
 
     /**
@@ -82,6 +87,11 @@ public final class RecordEncoder {
         int at = bytes.ensureWritable(length).writerIndex();
         from.get(from.position(), bytes.array(), at, length);
         bytes.writerIndex(at + length);
+    }
+
+    /** Returns the records so far, without copying them. */
+    ByteBuf plain() {
+        return bytes;
     }
 
     /** Returns the size in bytes of the records so far, before compression. */

@@ -34,7 +34,8 @@ public final class RecordFormat {
     static final int FLAG_TXIDS = 1 << 3;
     static final int FLAG_SPARSE = 1 << 4;
     static final int FLAG_PRODUCERS_SINCE_SNAPSHOT = 1 << 5;
-    static final int FLAGS_RESERVED = 0b11 << 6;
+    static final int FLAG_KAFKA_BODY = 1 << 6;
+    static final int FLAGS_RESERVED = 1 << 7;
     static final int FLAG_SINGLES = 1 << 8;
     static final int FLAG_PER_RECORD = 1 << 9;
     static final int FLAG_APPEND_ENDS = 1 << 10;
@@ -220,7 +221,15 @@ public final class RecordFormat {
         int plain = header.bodyLengthUncompressed();
         corruptUnless(plain >= 0 && plain <= BODY_BYTES_MAX, "a batch body of %s bytes", plain);
         corruptUnless(
-                header.codec() != Codec.NONE || plain == header.bodyLength(),
+                !header.hasKafkaBody()
+                        || (header.eventTimes()
+                                && !header.control()
+                                && !header.hasTxids()
+                                && header.codec() == Codec.NONE
+                                && header.bodyLength() > KafkaBody.RECORDS_INDEX),
+                "a Kafka body in a batch that cannot have one");
+        corruptUnless(
+                header.codec() != Codec.NONE || header.hasKafkaBody() || plain == header.bodyLength(),
                 "an uncompressed body whose stored and uncompressed lengths differ");
         corruptUnless(
                 header.seq() >= 0 && header.epoch() >= 0 && header.snapshotEntry() >= 0 && header.fence() >= 0,

@@ -81,7 +81,7 @@ final class BatchQueue {
         }
         fence = next;
         EncodedRecords encoded = request.encodedRecords();
-        if (encoded != null && canStoreUnchanged(encoded.body())) {
+        if (encoded != null && (encoded.hasKafkaBody() || canStoreUnchanged(encoded.body()))) {
             addUnchanged(request, offset);
             return true;
         }

@@ -132,7 +132,8 @@ final class ProxyReader implements StreamReader {
                 .setId(stream.id().value())
                 .setFrom(Messages.of(nextSessionStart))
                 .addAllSkip(Messages.of(options))
-                .setStored(options.stored() || (wide && !proxyDecodes));
+                .setStored(options.stored() || (wide && !proxyDecodes))
+                .setKafkaBodies(!options.stored());
         if (!wide) {
             int bytesMax = (int) Math.min(NARROW_PAGE_BYTES_MAX, allowance / 2);
             request.setMaxBytes(bytesMax / 2).setLimit((int) (bytesMax / 2 / ClientMemory.heapBytes(0, 0)));

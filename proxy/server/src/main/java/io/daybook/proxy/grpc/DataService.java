@@ -65,8 +65,9 @@ final class DataService extends DataGrpc.DataImplBase {
                     return service.reads().read(caller, stream, query, memory);
                 },
                 page -> {
-                    ReadResponse response =
-                            new ReadResponses(page, Requests.until(request).orElse(Long.MAX_VALUE)).next();
+                    ReadResponse response = new ReadResponses(
+                                    page, Requests.until(request).orElse(Long.MAX_VALUE), request.getKafkaBodies())
+                            .next();
                     Responses.startSending(call.context(), memory, response.getSerializedSize());
                     return response;
                 });

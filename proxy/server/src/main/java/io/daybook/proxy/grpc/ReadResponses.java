@@ -11,6 +11,8 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.record.RecordBatch;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -29,17 +31,18 @@ final class ReadResponses {
 
     private final Page page;
     private final long until;
+    private final boolean kafkaBodies;
     private int nextRecord;
     private int nextBatch;
     private int nextGap;
     private boolean done;
 
-    ReadResponses(Page page) {
-        this(page, Long.MAX_VALUE);
-    }
-
-    /** @param until records at this offset or later are left out */
-    ReadResponses(Page page, long until) {
+    /**
+     * @param until records at this offset or later are left out
+     * @param kafkaBodies whether the client can decode them
+     */
+    ReadResponses(Page page, long until, boolean kafkaBodies) {
+        this.kafkaBodies = kafkaBodies;
         this.page = page;
         this.until = until;
     }
@@ -94,15 +97,31 @@ final class ReadResponses {
     /** Adds the batches that fit, and returns the first offset of the first batch that was left out, if any. */
     private OptionalLong addBatches(ReadResponse.Builder response, ResponseSize size) {
         List<StoredBatch> batches = page.records().batches();
+        // Converted batches can be much larger than the page for which memory is reserved.
+        long bytesLeft =
+                batches.stream().mapToLong(batch -> batch.bytes().length).sum();
         for (; nextBatch < batches.size(); nextBatch++) {
             StoredBatch batch = batches.get(nextBatch);
             // Always send the first batch. It can start before the page does, so its first offset would be a wrong
             // position for the client to continue from.
             boolean beyondEnd = nextBatch > 0 && batch.firstOffset() >= until;
-            if (beyondEnd || !size.tryAdd(batch.bytes().length)) {
+            if (beyondEnd || bytesLeft <= 0) {
+                return OptionalLong.of(batch.firstOffset());
+            }
+            try {
+                batch = kafkaBodies ? batch : RecordBatch.withoutKafkaBody(batch);
+            } catch (StreamException unconvertible) {
+                if (response.getBatchesCount() == 0) {
+                    throw unconvertible;
+                }
+                // The next response fails.
+                return OptionalLong.of(batch.firstOffset());
+            }
+            if (!size.tryAdd(batch.bytes().length)) {
                 return OptionalLong.of(batch.firstOffset());
             }
             response.addBatches(UnsafeByteOperations.unsafeWrap(batch.bytes()));
+            bytesLeft -= batch.bytes().length;
         }
         return OptionalLong.empty();
     }

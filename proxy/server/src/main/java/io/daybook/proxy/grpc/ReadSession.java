@@ -9,6 +9,7 @@ import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.transport.PageQueue;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
+import io.daybook.stream.StreamException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -24,17 +25,19 @@ final class ReadSession {
     private final ServerCallStreamObserver<ReadResponse> client;
     private final ResponseMemory memory = ReadResponses.memory(call);
     private final WriteTracker writes = WriteTracker.of(call.context());
+    private final boolean kafkaBodies;
     private @Nullable LiveReader reader;
 
     /** The rest of the page that is being sent; null while the next page is being read. */
     private @Nullable ReadResponses unsent;
 
-    private ReadSession(StreamObserver<ReadResponse> client) {
+    private ReadSession(StreamObserver<ReadResponse> client, boolean kafkaBodies) {
+        this.kafkaBodies = kafkaBodies;
         this.client = (ServerCallStreamObserver<ReadResponse>) client;
     }
 
     static void start(ReadRequest request, StreamObserver<ReadResponse> client) {
-        ReadSession session = new ReadSession(client);
+        ReadSession session = new ReadSession(client, request.getKafkaBodies());
         session.client.setOnReadyHandler(session::proceed);
         session.writes.onWritten(session::onWritten);
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
@@ -53,7 +56,7 @@ final class ReadSession {
     }
 
     private void onPage(Page page) {
-        unsent = new ReadResponses(page);
+        unsent = new ReadResponses(page, Long.MAX_VALUE, kafkaBodies);
         StalledClients.watch(call.context(), memory.reservation());
         proceed();
     }
@@ -68,7 +71,7 @@ final class ReadSession {
     private void proceed() {
         while (reader != null && unsent != null && !call.hasEnded() && client.isReady()) {
             if (unsent.hasNext()) {
-                client.onNext(unsent.next());
+                sendNext(unsent);
             } else if (reader.isFinished()) {
                 client.onCompleted();
             } else if (writes.isWriting()) {
@@ -79,6 +82,22 @@ final class ReadSession {
                 whenDone(reader.next().thenCompose(this::admit), this::onPage);
             }
         }
+    }
+
+    private void sendNext(ReadResponses responses) {
+        ReadResponse response;
+        try {
+            response = responses.next();
+        } catch (StreamException unconvertible) {
+            unsent = null;
+            call.fail(unconvertible);
+            return;
+        }
+        if (response.getBatchesCount() > 0
+                && response.getSerializedSize() > memory.reservation().bytes()) {
+            memory.reservation().resize(response.getSerializedSize());
+        }
+        client.onNext(response);
     }
 
     private CompletableFuture<Page> admit(Page page) {

@@ -140,6 +140,21 @@ final class CreateTopicsHandler implements ApiHandler {
         checkReplicas(topic);
         int partitions = partitions(topic);
         TopicConfig config = config(topic, defaults);
+        return validateOnly
+                ? topics.validateCreate(caller, topic.name(), partitions)
+                        .thenApply(valid -> result(topic, partitions, config, defaults))
+                : topics.create(caller, topic.name(), partitions, config)
+                        .whenComplete((created, failure) -> catalog.invalidate(topic.name()))
+                        .thenApply(created -> result(
+                                        topic,
+                                        partitions,
+                                        config.withKafkaBatches(created.config().kafkaBatches()),
+                                        defaults)
+                                .setTopicId(Topic.idOf(created.id())));
+    }
+
+    private static CreatableTopicResult result(
+            CreatableTopic topic, int partitions, TopicConfig config, TopicConfig defaults) {
         CreatableTopicResult result = new CreatableTopicResult()
                 .setName(topic.name())
                 .setErrorMessage(null)
@@ -152,11 +167,7 @@ final class CreateTopicsHandler implements ApiHandler {
                             .setValue(setting.value(config))
                             .setConfigSource(setting.source(config, defaults).id()));
         }
-        return validateOnly
-                ? topics.validateCreate(caller, topic.name(), partitions).thenApply(valid -> result)
-                : topics.create(caller, topic.name(), partitions, config)
-                        .whenComplete((created, failure) -> catalog.invalidate(topic.name()))
-                        .thenApply(created -> result.setTopicId(Topic.idOf(created.id())));
+        return result;
     }
 
     private TopicConfig config(CreatableTopic topic, TopicConfig defaults) {

@@ -116,8 +116,8 @@ final class DescribeConfigsHandler implements ApiHandler {
                 entry.synonyms().add(synonym(setting.name(), entry.value(), source));
             }
             setting.brokerName()
-                    .ifPresent(name ->
-                            entry.synonyms().add(synonym(name, setting.value(defaults), ConfigSource.DEFAULT_CONFIG)));
+                    .ifPresent(name -> entry.synonyms()
+                            .add(synonym(name, setting.defaultValue(config, defaults), ConfigSource.DEFAULT_CONFIG)));
         }
         return entry;
     }

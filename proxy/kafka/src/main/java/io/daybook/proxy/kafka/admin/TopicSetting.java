@@ -89,9 +89,14 @@ record TopicSetting(
 
     /** Returns where a value comes from. A value that no Kafka client has set is a default if it equals the default. */
     ConfigSource source(TopicConfig config, TopicConfig defaults) {
-        return declared(config).isEmpty() && value(config).equals(value(defaults))
+        return declared(config).isEmpty() && value(config).equals(defaultValue(config, defaults))
                 ? ConfigSource.DEFAULT_CONFIG
                 : ConfigSource.TOPIC_CONFIG;
+    }
+
+    /** Returns the value that a topic has if nothing sets it. */
+    String defaultValue(TopicConfig config, TopicConfig defaults) {
+        return value(defaults.withKafkaBatches(config.kafkaBatches()));
     }
 
     /** Returns the name of the broker config that is the default of this setting, if Kafka has one. */

@@ -60,14 +60,15 @@ final class TopicSettingTable {
                 TopicSettingTable::timestampType,
                 (topic, defaults) -> topic));
         add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
+        add(new TopicSetting(TopicConfig.COMPRESSION_TYPE, STRING, TopicConfig::compressionType, (topic, type) -> {
+            Check.argument(
+                    Set.of("uncompressed", "producer", "gzip", "snappy", "lz4", "zstd")
+                            .contains((String) type),
+                    "use uncompressed, producer, gzip, snappy, lz4 or zstd");
+            return topic;
+        }));
 
         // The following configs are only stored.
-        // Fetch responses are uncompressed.
-        ignoredChoice(
-                "compression.type",
-                "uncompressed",
-                Set.of("uncompressed", "producer", "gzip", "snappy", "lz4", "zstd")::contains,
-                "use uncompressed, producer, gzip, snappy, lz4 or zstd");
         ignored("compression.gzip.level", INT, -1);
         ignored("compression.lz4.level", INT, 9);
         ignored("compression.zstd.level", INT, 3);

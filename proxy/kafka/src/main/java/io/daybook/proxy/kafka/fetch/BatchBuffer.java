@@ -1,20 +1,29 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.record.BatchHeader;
+import io.daybook.stream.record.KafkaBody;
+import io.daybook.stream.record.RecordFormat;
+import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored batches of one partition that have been read but not yet sent. They are converted only when they are
- * sent, because they are smaller in their stored form.
+ * sent, because they are smaller in their stored form. The compressed batch of a Kafka producer is sent unchanged.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class BatchBuffer {
     private static final int BATCH_OVERHEAD_BYTES = 96;
+    // An encoder takes more memory than a small result.
+    private static final int DEFERRED_BYTES_MIN = 2 << 10;
 
     private final ConvertedBatches converted;
     private final Reservation memory;
@@ -22,14 +31,21 @@ final class BatchBuffer {
     private long position;
     private long storedBytes;
     private long estimatedBytes;
+    private boolean createTimeOnly;
+    private int codecMax = CompressionType.ZSTD.id;
 
     /**
      * A buffered batch.
      *
      * @param estimate its size after conversion
      * @param shared whether other consumers receive the same batch
+     * @param unchanged what can be sent without a conversion, if anything
      */
-    private record Entry(StoredBatch batch, int estimate, boolean shared) {}
+    private record Entry(
+            StoredBatch batch,
+            int estimate,
+            boolean shared,
+            @Nullable EncodedBatch unchanged) {}
 
     /** Creates an empty buffer at {@code position}, and takes ownership of {@code memory}. */
     BatchBuffer(long position, ConvertedBatches converted, Reservation memory) {
@@ -38,15 +54,48 @@ final class BatchBuffer {
         this.memory = memory;
     }
 
+    /** Sets whether batches have the type CreateTime even if none of their records has an event time. */
+    void setCreateTimeOnly(boolean next) {
+        createTimeOnly = next;
+    }
+
+    /** Sets the newest codec that the consumer receives. Batches with a newer one are decompressed. */
+    void setNewestCodec(CompressionType codec) {
+        if (codecMax != codec.id) {
+            codecMax = codec.id;
+            for (int left = entries.size(); left > 0; left--) {
+                Entry old = entries.removeFirst();
+                entries.add(entryOf(old.batch(), old.shared()));
+                estimatedBytes += entries.getLast().estimate() - old.estimate();
+            }
+        }
+    }
+
     /** Adds batches that continue at {@link #end}. The first may begin before that offset. */
     void add(List<StoredBatch> batches, boolean shared) {
         for (StoredBatch batch : batches) {
-            Entry entry = new Entry(batch, KafkaBatchEncoder.estimate(batch), shared);
+            Entry entry = entryOf(batch, shared);
             entries.add(entry);
             storedBytes += batch.bytes().length;
             estimatedBytes += entry.estimate();
         }
         charge();
+    }
+
+    private Entry entryOf(StoredBatch batch, boolean shared) {
+        BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes()));
+        // Records before the position are not sent, because they may have been deleted.
+        if (header.hasKafkaBody()
+                && batch.firstOffset() >= position
+                && KafkaBody.codec(batch.bytes(), header.headerLength()) <= codecMax) {
+            EncodedBatch unchanged = new EncodedBatch(
+                    batch.bytes(),
+                    header.headerLength() + KafkaBody.BATCH_INDEX,
+                    batch.firstOffset(),
+                    batch.endOffset());
+            return new Entry(batch, unchanged.size(), shared, unchanged);
+        }
+        return new Entry(batch, KafkaBatchEncoder.estimate(header), shared, null);
     }
 
     /** Returns the offset of the next record to send. */
@@ -82,31 +131,35 @@ final class BatchBuffer {
      * Removes and converts the next records. If a batch cannot be decoded, the records before it are returned, and the
      * next call throws Corrupt or Unsupported.
      *
-     * @param atLeastOne whether to return a record even if it exceeds {@code bytesMax}
+     * @param atLeastOne whether to return a record, or an unchanged batch, even if it exceeds {@code bytesMax}
      * @param maySplit whether to return a part of a batch if the result would otherwise be at most half full. The
      *     batch is then decompressed again for each part.
      */
-    MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
-        KafkaBatchEncoder encoder = null;
+    ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
+        List<ResponseRecords.Batch> taken = new ArrayList<>();
+        int size = 0;
         while (!entries.isEmpty()) {
             Entry next = entries.getFirst();
-            int size = encoder == null ? 0 : encoder.size();
             boolean fits = next.estimate() <= bytesMax - size;
             boolean splits = maySplit ? size <= bytesMax / 2 : atLeastOne && size == 0;
             if (!fits && !splits) {
                 break;
             }
-            if (encoder == null) {
-                encoder = new KafkaBatchEncoder((int) Math.min(bytesMax, availableBytes()));
-            }
+            ResponseRecords.Batch batch;
             try {
-                position = convert(next, encoder, bytesMax, atLeastOne && size == 0);
+                batch = convert(next, bytesMax - size);
             } catch (StreamException undecodable) {
                 if (size == 0) {
                     throw undecodable;
                 }
                 break;
             }
+            if (batch.size() > bytesMax - size && !(atLeastOne && size == 0)) {
+                break;
+            }
+            taken.add(batch);
+            size += batch.size();
+            position = batch.endOffset();
             if (position < next.batch().endOffset()) {
                 break;
             }
@@ -114,24 +167,27 @@ final class BatchBuffer {
             storedBytes -= next.batch().bytes().length;
             estimatedBytes -= next.estimate();
         }
-        if (encoder == null) {
-            return MemoryRecords.EMPTY;
+        if (taken.isEmpty()) {
+            return ResponseRecords.EMPTY;
         }
         charge();
-        return encoder.records();
+        return new ResponseRecords(taken);
     }
 
-    private long convert(Entry entry, KafkaBatchEncoder encoder, int bytesMax, boolean atLeastOne) {
+    /** Returns at least one record, and otherwise as many as fit into {@code free}. An unchanged batch is not divided. */
+    private ResponseRecords.Batch convert(Entry entry, int free) {
+        if (entry.unchanged() != null) {
+            return entry.unchanged();
+        }
         StoredBatch batch = entry.batch();
-        int free = bytesMax - encoder.size();
         if (entry.shared() && position == batch.firstOffset() && entry.estimate() <= free) {
-            KafkaBatchEncoder whole = converted.convert(batch, entry.estimate());
+            EncodedBatch whole = converted.convert(batch, entry.estimate(), createTimeOnly);
             if (whole.size() <= free) {
-                encoder.append(whole);
-                return batch.endOffset();
+                return whole;
             }
         }
-        return encoder.append(batch, position, bytesMax, atLeastOne);
+        KafkaBatchEncoder encoder = new KafkaBatchEncoder(batch, position, free, createTimeOnly);
+        return encoder.holdsOtherRecords() || encoder.size() < DEFERRED_BYTES_MIN ? encoder.encode() : encoder;
     }
 
     /** Discards the batches, and keeps the position. */

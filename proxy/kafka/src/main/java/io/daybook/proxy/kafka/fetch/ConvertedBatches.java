@@ -22,7 +22,8 @@ final class ConvertedBatches {
     private static final class Conversion {
         private final StoredBatch batch;
         private final int estimate;
-        private @Nullable KafkaBatchEncoder result;
+        private @Nullable EncodedBatch result;
+        private boolean createTimeOnly;
 
         Conversion(StoredBatch batch, int estimate) {
             this.batch = batch;
@@ -33,11 +34,11 @@ final class ConvertedBatches {
             return (long) ENTRY_OVERHEAD_BYTES + batch.bytes().length + estimate;
         }
 
-        synchronized KafkaBatchEncoder result() {
-            if (result == null) {
-                KafkaBatchEncoder encoder = new KafkaBatchEncoder(estimate);
-                encoder.append(batch, batch.firstOffset(), Integer.MAX_VALUE, true);
-                result = encoder;
+        synchronized EncodedBatch result(boolean wantsCreateTimeOnly) {
+            if (result == null || createTimeOnly != wantsCreateTimeOnly) {
+                result = new KafkaBatchEncoder(batch, batch.firstOffset(), Integer.MAX_VALUE, wantsCreateTimeOnly)
+                        .encode();
+                createTimeOnly = wantsCreateTimeOnly;
             }
             return result;
         }
@@ -48,12 +49,12 @@ final class ConvertedBatches {
     }
 
     /**
-     * Returns an encoder that contains the whole batch, and that the caller must not change.
+     * Returns the conversion of the whole batch.
      *
      * @param estimate the result of {@link KafkaBatchEncoder#estimate}
      */
-    KafkaBatchEncoder convert(StoredBatch batch, int estimate) {
-        return entry(batch, estimate).result();
+    EncodedBatch convert(StoredBatch batch, int estimate, boolean createTimeOnly) {
+        return entry(batch, estimate).result(createTimeOnly);
     }
 
     private synchronized Conversion entry(StoredBatch batch, int estimate) {

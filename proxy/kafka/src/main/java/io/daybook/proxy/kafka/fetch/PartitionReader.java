@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
+import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ResponseMemory;
@@ -20,8 +21,6 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +95,6 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private boolean servedInTurn;
     private boolean wasLeader;
     private long leaderCheckSecond;
-    private boolean createTimeOnly;
 
     /** A follower of the stream, and the state of its reads. */
     private static final class Source {
@@ -414,11 +412,6 @@ final class PartitionReader implements CatchUpTurns.Holder {
         return state == State.LOCATING && !awaitsPosition;
     }
 
-    /** Sets whether batches have the type CreateTime even if none of their records has an event time. */
-    void setCreateTimeOnly(boolean next) {
-        createTimeOnly = next;
-    }
-
     /** Reports that this proxy is the partition's leader. */
     void onLeading() {
         wasLeader = true;
@@ -476,20 +469,17 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     /** Takes records as {@link BatchBuffer#take} does. If they cannot be decoded, the reader fails instead. */
-    MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
+    ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         try {
-            MemoryRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
-            if (createTimeOnly) {
-                records.batches()
-                        .forEach(batch -> batch.setMaxTimestamp(TimestampType.CREATE_TIME, batch.maxTimestamp()));
-            }
+            ResponseRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
+
             servedInTurn |= records.sizeInBytes() > 0;
             readAhead();
             return records;
         } catch (StreamException undecodable) {
             buffer.clear();
             fail(undecodable);
-            return MemoryRecords.EMPTY;
+            return ResponseRecords.EMPTY;
         }
     }
 

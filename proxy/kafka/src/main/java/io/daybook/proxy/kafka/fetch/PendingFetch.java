@@ -1,7 +1,9 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
+import io.daybook.namespace.TopicConfig;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.service.Action;
@@ -24,7 +26,7 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,7 @@ final class PendingFetch {
     private static final int RESPONSE_OVERHEAD_BYTES = 64;
     private static final int TOPIC_OVERHEAD_BYTES = 24;
     private static final int PARTITION_OVERHEAD_BYTES = 48;
+    private static final short ZSTD_VERSION_MIN = 10;
 
     /** The readers of the connection. */
     interface Readers {
@@ -89,7 +92,7 @@ final class PendingFetch {
         private final int bytesMax;
         private @Nullable PartitionReader reader;
         private Errors refusal = Errors.NONE;
-        private MemoryRecords records = MemoryRecords.EMPTY;
+        private ResponseRecords records = ResponseRecords.EMPTY;
 
         Slot(FetchTarget target, FetchTarget.Position wanted, long rank) {
             this.target = target;
@@ -225,9 +228,7 @@ final class PendingFetch {
                     || !current.partition().equals(partition)) {
                 use(slot, readers.open(slot.target, partition, stream, slot.offset));
             }
-            Objects.requireNonNull(slot.reader)
-                    .setCreateTimeOnly(topic.config().eventTimes()
-                            && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
+            setFormat(Objects.requireNonNull(slot.reader).buffer(), topic);
             redirectIfMoved(slot, topic.partitions().get(partition.partition()));
         } catch (UnknownTopicOrPartitionException noSuchPartition) {
             refuse(slot, Errors.UNKNOWN_TOPIC_OR_PARTITION);
@@ -238,6 +239,16 @@ final class PendingFetch {
             if (current == null || error != Errors.KAFKA_STORAGE_ERROR) {
                 refuse(slot, ofTopic(error));
             }
+        }
+    }
+
+    private void setFormat(BatchBuffer buffer, Topic topic) {
+        buffer.setCreateTimeOnly(
+                topic.config().eventTimes() && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
+        if (topic.settings().compressionType().equals(TopicConfig.UNCOMPRESSED)) {
+            buffer.setNewestCodec(CompressionType.NONE);
+        } else {
+            buffer.setNewestCodec(request.version() < ZSTD_VERSION_MIN ? CompressionType.LZ4 : CompressionType.ZSTD);
         }
     }
 

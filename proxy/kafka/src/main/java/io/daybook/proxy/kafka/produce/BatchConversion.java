@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.produce;
 
+import io.daybook.proxy.kafka.api.BatchHeaders;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
@@ -7,7 +8,9 @@ import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.HeaderSource;
+import io.daybook.stream.record.KafkaBody;
 import io.daybook.stream.record.RecordEncoder;
+import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.RecordParts.Standing;
 import java.nio.BufferUnderflowException;
@@ -36,6 +39,8 @@ final class BatchConversion {
     // A record can grow by its length field and by an absolute event time.
     private static final int RECORD_GROWTH_BYTES_MAX = 16;
     private static final int KEYLESS_REPORTED_MAX = 1_000;
+    // Smaller batches are merged with their neighbors, instead of taking a ledger entry each.
+    private static final int KEPT_PLAIN_BYTES_MIN = 2 << 10;
 
     private final DefaultRecordBatch batch;
     private final BatchRules rules;
@@ -45,6 +50,8 @@ final class BatchConversion {
     // The indexes of the first records that lack a required key.
     private final List<Integer> keyless = new ArrayList<>();
     private long plainBytes;
+    private long eventTimeMax;
+    private boolean allHaveEventTimes = true;
     // The memory that is left for parts. Once it is negative, parts are only measured.
     private long freeBytes;
     private ByteBuffer input;
@@ -99,10 +106,12 @@ final class BatchConversion {
         int size = batch.sizeInBytes();
         try (BatchDecompression source = new BatchDecompression(
                 compression(batch), body, rules.plainBytesMax(size), memoryBytes, () -> rules.batchTooLarge(size))) {
-            return new BatchConversion(batch, source, rules, memoryBytes).encode(standing);
+            return new BatchConversion(batch, source, rules, memoryBytes).encode(records.buffer(), standing);
         } catch (BatchDecompression.LargeBlockException large) {
             // The block and its converted records are in memory together.
             return new Measured(2L * large.plainBytes());
+        } finally {
+            ConversionBuffers.current().trim();
         }
     }
 
@@ -147,7 +156,7 @@ final class BatchConversion {
                 ProducerSequence.ofRecords(batch.producerId(), batch.producerEpoch(), batch.baseSequence()));
     }
 
-    private Result encode(Standing standing) {
+    private Result encode(ByteBuffer sent, Standing standing) {
         Integer declared = batch.countOrNull();
         int count = declared == null ? 0 : declared;
         if (count < 1 || batch.lastOffset() - batch.baseOffset() != count - 1) {
@@ -157,13 +166,13 @@ final class BatchConversion {
         int partBytesMax = rules.partBytesMax();
         // An absolute event time takes a few more bytes than Kafka's deltas.
         long expected = input.remaining() + Math.min(4L * count, input.remaining());
-        RecordEncoder encoder = new RecordEncoder((int) Math.min(expected, partBytesMax));
+        RecordEncoder encoder = ConversionBuffers.current().newEncoder((int) Math.min(expected, partBytesMax));
         for (int index = 0; index < count; index++) {
             try {
                 int length = loadRecord();
                 if (index > 0 && encoder.size() + length + RECORD_GROWTH_BYTES_MAX > partBytesMax) {
                     addPart(encoder.finish(rules.config().codec()));
-                    encoder = new RecordEncoder(partBytesMax);
+                    encoder = ConversionBuffers.current().newEncoder(partBytesMax);
                 }
                 copyRecord(index, length, encoder);
             } catch (BufferUnderflowException | IllegalArgumentException malformed) {
@@ -175,13 +184,35 @@ final class BatchConversion {
             throw new InvalidRecordException("the batch has data after its %d declared records".formatted(count));
         }
         // The writer compresses a single part itself, after it has merged small batches.
-        addPart(encoder.finish(parts.isEmpty() ? Codec.NONE : rules.config().codec()));
+        addPart(
+                plainBytes == 0
+                        ? keepCompression(encoder.finish(Codec.NONE), sent)
+                        : encoder.finish(rules.config().codec()));
         if (!keyless.isEmpty()) {
             throw new MissingKeysException(keyless);
         }
         return freeBytes < 0
                 ? new Measured(plainBytes)
                 : new Converted(new RecordParts(parts, standing), options(batch));
+    }
+
+    /** Has the producer's compressed records stored instead of {@code records}, if they are equivalent and smaller. */
+    private EncodedRecords keepCompression(EncodedRecords records, ByteBuffer sent) {
+        CompressionType codec = batch.compressionType();
+        int plainLength = records.body().plainLength();
+        if (!rules.keepsCodec(codec)
+                || !allHaveEventTimes
+                || plainLength < KEPT_PLAIN_BYTES_MIN
+                || sent.remaining() > plainLength - plainLength / 10
+                || source.totalBytes() > RecordFormat.BODY_BYTES_MAX) {
+            return records;
+        }
+        KafkaBody body = KafkaBody.of(
+                sent,
+                (int) source.totalBytes(),
+                copy -> BatchHeaders.write(copy, 0, records.size(), codec.id, batch.baseTimestamp(), eventTimeMax));
+        // The other codecs were validated with the decoders that consumers use.
+        return codec != CompressionType.SNAPPY || body.expandsTo(records.body()) ? records.storedAs(body) : records;
     }
 
     private void addPart(EncodedRecords part) {
@@ -232,7 +263,10 @@ final class BatchConversion {
             throw new InvalidRecordException("a record has a negative number of headers");
         }
         headersIndex = input.position();
-        encoder.add(eventTime(timestamp), key, headers, value);
+        long eventTime = eventTime(timestamp);
+        eventTimeMax = Math.max(eventTimeMax, eventTime);
+        allHaveEventTimes &= eventTime != LogRecord.NO_EVENT_TIME;
+        encoder.add(eventTime, key, headers, value);
         if (input.hasRemaining() || offsetDelta != index) {
             throw new InvalidRecordException("record %d of the batch has a wrong length or offset".formatted(index));
         }

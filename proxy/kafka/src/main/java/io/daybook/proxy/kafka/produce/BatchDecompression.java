@@ -10,7 +10,6 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.common.utils.BufferSupplier;
 import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.Snappy;
 import org.xerial.snappy.SnappyCodec;
@@ -21,9 +20,6 @@ import org.xerial.snappy.SnappyCodec;
  */
 final class BatchDecompression implements AutoCloseable {
     private static final byte[] SNAPPY_MAGIC = SnappyCodec.getMagicHeader();
-    // The first guess of how much larger the records are after decompression.
-    private static final int EXPECTED_RATIO = 4;
-    private static final int INITIAL_BYTES_MAX = 256 << 10;
 
     private final CompressionType type;
     private final ByteBuffer compressed;
@@ -68,7 +64,7 @@ final class BatchDecompression implements AutoCloseable {
         this.type = type;
         this.compressed = records;
         this.bytesMax = bytesMax;
-        this.blockBytesMax = Math.max(INITIAL_BYTES_MAX, blockBytesMax);
+        this.blockBytesMax = Math.max(ConversionBuffers.WINDOW_BYTES, blockBytesMax);
         this.tooLarge = tooLarge;
         this.snappyChunks = type == CompressionType.SNAPPY && hasSnappyHeader(records);
         if (type == CompressionType.NONE) {
@@ -76,9 +72,7 @@ final class BatchDecompression implements AutoCloseable {
             ended = true;
             count(records.remaining());
         } else {
-            long expected = (long) EXPECTED_RATIO * records.remaining();
-            window = ByteBuffer.allocate((int) Math.min(INITIAL_BYTES_MAX, expected))
-                    .limit(0);
+            window = ConversionBuffers.current().window();
         }
     }
 
@@ -104,12 +98,20 @@ final class BatchDecompression implements AutoCloseable {
         return window;
     }
 
+    /** Returns the size of all records that have been decompressed. */
+    long totalBytes() {
+        return totalBytes;
+    }
+
     private void readStream() throws IOException {
         InputStream input = stream;
         if (input == null) {
             input = Compression.of(type)
                     .build()
-                    .wrapForInput(compressed, RecordBatch.MAGIC_VALUE_V2, BufferSupplier.NO_CACHING);
+                    .wrapForInput(
+                            compressed,
+                            RecordBatch.MAGIC_VALUE_V2,
+                            ConversionBuffers.current().codecs());
             stream = input;
         }
         ensureSpace(1);
@@ -150,7 +152,7 @@ final class BatchDecompression implements AutoCloseable {
         compressed.get(block);
         int length = Snappy.uncompressedLength(block);
         count(Integer.toUnsignedLong(length));
-        if (length > INITIAL_BYTES_MAX && !Snappy.isValidCompressedBuffer(block)) {
+        if (length > ConversionBuffers.WINDOW_BYTES && !Snappy.isValidCompressedBuffer(block)) {
             throw new IOException("a block does not have its declared size");
         }
         if (length > blockBytesMax) {

@@ -1,9 +1,11 @@
 package io.daybook.proxy.kafka.produce;
 
+import io.daybook.namespace.TopicConfig;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.RecordFormat;
+import org.apache.kafka.common.record.internal.CompressionType;
 
 /**
  * What a topic requires of a batch. A batch must fit into {@code max.message.bytes} as it was sent, or be within the
@@ -13,8 +15,14 @@ import io.daybook.stream.record.RecordFormat;
  * @param maxMessageBytes the topic's {@code max.message.bytes}
  * @param keysRequired whether every record must have a key
  * @param keepsTimestamps whether the producer's timestamps are stored
+ * @param compressionType the topic's {@code compression.type} that is in effect
  */
-record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequired, boolean keepsTimestamps) {
+record BatchRules(
+        StreamConfig config,
+        long maxMessageBytes,
+        boolean keysRequired,
+        boolean keepsTimestamps,
+        String compressionType) {
     /** The size up to which a compressed batch may expand. */
     static final int EXPANDED_BYTES_MAX = 64 << 20;
 
@@ -23,7 +31,18 @@ record BatchRules(StreamConfig config, long maxMessageBytes, boolean keysRequire
     private static final long HEADER_FRAMING_BYTES = 12;
 
     static BatchRules of(Topic topic) {
-        return new BatchRules(topic.config(), topic.maxMessageBytes(), topic.compacted(), !topic.logAppendTime());
+        return new BatchRules(
+                topic.config(),
+                topic.maxMessageBytes(),
+                topic.compacted(),
+                !topic.logAppendTime(),
+                topic.settings().compressionType());
+    }
+
+    /** Returns whether consumers may receive a batch with the codec that its producer has used. */
+    boolean keepsCodec(CompressionType codec) {
+        return codec != CompressionType.NONE
+                && (compressionType.equals(TopicConfig.PRODUCER_COMPRESSION) || compressionType.equals(codec.name));
     }
 
     /** Returns the limit on the decompressed size of a batch that was sent with {@code sentBytes}. */

@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.server;
 
+import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -7,9 +8,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelProgressiveFuture;
 import io.netty.channel.ChannelProgressiveFutureListener;
+import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
@@ -76,7 +79,7 @@ final class ResponseSender {
         int total = Integer.BYTES + size;
         ByteBuf frame = channel.alloc().ioBuffer(total, total);
         try {
-            ByteBufferAccessor output = new ByteBufferAccessor(frame.nioBuffer(0, total));
+            ByteBufferAccessor output = new Output(frame.nioBuffer(0, total));
             output.writeInt(size);
             header.data().write(output, cache, header.headerVersion());
             response.data().write(output, cache, request.apiVersion());
@@ -91,6 +94,21 @@ final class ResponseSender {
         if (unflushed) {
             unflushed = false;
             channel.flush();
+        }
+    }
+
+    private static final class Output extends ByteBufferAccessor {
+        Output(ByteBuffer frame) {
+            super(frame);
+        }
+
+        @Override
+        public void writeRecords(BaseRecords records) {
+            if (records instanceof ResponseRecords batches) {
+                batches.writeTo(buffer());
+            } else {
+                super.writeRecords(records);
+            }
         }
     }
 }

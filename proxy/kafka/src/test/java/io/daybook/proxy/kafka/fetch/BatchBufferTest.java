@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
@@ -13,6 +14,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchStamp;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.RecordFormat;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -60,7 +62,11 @@ class BatchBufferTest {
         return buffer == null ? null : Utils.toArray(buffer);
     }
 
-    private static List<LogRecord> decode(MemoryRecords records, long firstOffset) {
+    private static List<LogRecord> decode(ResponseRecords response, long firstOffset) {
+        ByteBuffer bytes = ByteBuffer.allocateDirect(response.sizeInBytes());
+        response.writeTo(bytes);
+        assertThat(bytes.remaining()).isZero();
+        MemoryRecords records = MemoryRecords.readableRecords(bytes.flip());
         List<LogRecord> decoded = new ArrayList<>();
         for (var batch : records.batches()) {
             batch.ensureValid();
@@ -102,7 +108,7 @@ class BatchBufferTest {
             assertThat(budget.used()).isPositive();
             List<LogRecord> read = new ArrayList<>();
             while (!buffer.isEmpty()) {
-                MemoryRecords records = buffer.take(limit, true, true);
+                ResponseRecords records = buffer.take(limit, true, true);
                 List<LogRecord> part = decode(records, start + read.size());
                 assertThat(part).hasSizeBetween(1, records.sizeInBytes() > limit ? 1 : written.size());
                 read.addAll(part);
@@ -115,7 +121,8 @@ class BatchBufferTest {
     @Test
     void returnsTheRecordsBeforeACorruptBatchAndThenFails() {
         StoredBatch corrupt = batch(1, List.of(record()), Codec.NONE);
-        corrupt.bytes()[corrupt.bytes().length - 1] ^= 1;
+        // The length of the first record.
+        corrupt.bytes()[RecordFormat.headerBytes(true)] = 0;
         BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
         buffer.add(
                 List.of(batch(0, List.of(record()), Codec.NONE), corrupt, batch(2, List.of(record()), Codec.NONE)),
@@ -128,9 +135,9 @@ class BatchBufferTest {
     @Test
     void convertsASharedBatchOnceUntilItIsEvicted() {
         StoredBatch first = batch(0, List.of(record()), Codec.LZ4);
-        KafkaBatchEncoder result = converted.convert(first, 600_000);
-        assertThat(converted.convert(first, 600_000)).isSameAs(result);
-        converted.convert(batch(1, List.of(record()), Codec.LZ4), 600_000);
-        assertThat(converted.convert(first, 600_000)).isNotSameAs(result);
+        EncodedBatch result = converted.convert(first, 600_000, false);
+        assertThat(converted.convert(first, 600_000, false)).isSameAs(result);
+        converted.convert(batch(1, List.of(record()), Codec.LZ4), 600_000, false);
+        assertThat(converted.convert(first, 600_000, false)).isNotSameAs(result);
     }
 }

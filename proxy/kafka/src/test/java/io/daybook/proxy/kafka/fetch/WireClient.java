@@ -104,7 +104,10 @@ final class WireClient implements AutoCloseable {
     }
 
     void produce(String topic, List<SimpleRecord> records) throws IOException {
-        MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new));
+        produce(topic, MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new)));
+    }
+
+    void produce(String topic, MemoryRecords batch) throws IOException {
         ProduceRequestData request =
                 new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
         request.topicData()

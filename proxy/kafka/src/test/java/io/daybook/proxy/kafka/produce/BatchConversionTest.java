@@ -9,11 +9,18 @@ import io.daybook.base.config.DataSize;
 import io.daybook.proxy.kafka.produce.BatchConversion.Converted;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.record.BatchStamp;
+import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.KafkaBody;
 import io.daybook.stream.record.RecordParts;
 import io.daybook.stream.record.RecordParts.Standing;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -48,7 +55,7 @@ class BatchConversionTest {
             .batchSizeMax(DataSize.kibibytes(128))
             .build()
             .withEventTimes(true);
-    private static final BatchRules RULES = new BatchRules(CONFIG, 32 << 10, false, true);
+    private static final BatchRules RULES = new BatchRules(CONFIG, 32 << 10, false, true, "uncompressed");
     private static final Header[] HEADERS = new RecordHeaders()
             .add("h", bytes("1"))
             .add("h", null)
@@ -98,6 +105,76 @@ class BatchConversionTest {
         assertThat(records.get(1).headers()).isEmpty();
     }
 
+    /** What a producer can get stored unchanged, both kinds of reader must decode as the conversion does. */
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void keepsOnlyCompressedRecordsThatAllReadersDecodeAlike(CompressionType type) {
+        Random random = new Random(1);
+        SimpleRecord[] records = {
+            RECORDS[0], new SimpleRecord(7, null, new byte[3_000]), RECORDS[1], new SimpleRecord(9, bytes("k"), null)
+        };
+        assertThat(isKept(batch(type, records))).isTrue();
+        for (int round = 0; round < 1_000; round++) {
+            ByteBuffer changed = batch(type, records).buffer();
+            int index = random.nextInt(DefaultRecordBatch.CRC_OFFSET, changed.limit());
+            changed.put(index, (byte) (changed.get(index) ^ (1 << random.nextInt(8))));
+            isKept(withCorrectCrc(changed));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void keepsCompressedRecordsOnlyInOnePartWithTimesAndAGain(CompressionType type) {
+        SimpleRecord large = new SimpleRecord(7, null, new byte[30_000]);
+        byte[] noise = new byte[5_000];
+        new Random(1).nextBytes(noise);
+
+        assertThat(isKept(batch(type, large, large, large, large))).isTrue();
+        assertThat(isKept(batch(type, large, large, large, large, large))).isFalse();
+        assertThat(isKept(batch(type, large, RECORDS[2]))).isFalse();
+        assertThat(isKept(batch(type, new SimpleRecord(7, null, noise)))).isFalse();
+        assertThat(isKept(batch(type, new SimpleRecord(7, null, new byte[1_000]))))
+                .isFalse();
+    }
+
+    /** Returns whether a batch is accepted and stored unchanged, and then verifies all its decoders. */
+    private static boolean isKept(MemoryRecords sent) {
+        List<EncodedRecords> parts;
+        try {
+            parts = convert(sent, new BatchRules(CONFIG, 32 << 10, false, true, "producer"))
+                    .records()
+                    .parts();
+        } catch (ApiException | StreamException.TooLarge refused) {
+            return false;
+        }
+        if (parts.stream().noneMatch(EncodedRecords::hasKafkaBody)) {
+            return false;
+        }
+        List<LogRecord> expected = convert(sent).records();
+        try (var batch =
+                parts.get(0).batch(0, null, new BatchStamp(1, 1, 1, 0, false, 1, 0, 0, 0), ByteBufAllocator.DEFAULT)) {
+            assertThat(decode(batch.stored())).isEqualTo(expected);
+            assertThat(decode(io.daybook.stream.record.RecordBatch.withoutKafkaBody(batch.stored())))
+                    .isEqualTo(expected);
+            ByteBuffer forConsumers = ByteBuffer.wrap(batch.stored().bytes())
+                    .position(batch.header().headerLength() + KafkaBody.BATCH_INDEX)
+                    .slice();
+            RecordBatch consumed = MemoryRecords.readableRecords(forConsumers).firstBatch();
+            consumed.ensureValid();
+            assertThat(consumed)
+                    .map(record -> record.timestamp())
+                    .isEqualTo(expected.stream().map(LogRecord::eventTime).toList());
+            assertThat(consumed.maxTimestamp()).isEqualTo(batch.header().maxEventTime());
+        }
+        return true;
+    }
+
+    private static List<LogRecord> decode(StoredBatch stored) {
+        try (var batch = io.daybook.stream.record.RecordBatch.parse(Unpooled.wrappedBuffer(stored.bytes()))) {
+            return batch.records(0).stream().map(ReadRecord::content).toList();
+        }
+    }
+
     @Test
     void numbersRecordsOfIdempotentProducer() {
         MemoryRecords records = MemoryRecords.withIdempotentRecords(Compression.NONE, 7, (short) 2, 40, RECORDS);
@@ -107,7 +184,7 @@ class BatchConversionTest {
 
     @Test
     void dropsTimesAndRefusesNullHeaderValuesWithoutEventTimes() {
-        BatchRules rules = new BatchRules(CONFIG.withEventTimes(false), 1_000, false, false);
+        BatchRules rules = new BatchRules(CONFIG.withEventTimes(false), 1_000, false, false, "uncompressed");
 
         assertThat(convert(batch(CompressionType.NONE, RECORDS[1]), rules).records())
                 .containsExactly(LogRecord.of(""));
@@ -151,8 +228,8 @@ class BatchConversionTest {
         MemoryRecords sent = batch(
                 type,
                 values.stream().map(value -> new SimpleRecord(bytes(value))).toArray(SimpleRecord[]::new));
-        BatchRules exact = new BatchRules(CONFIG, sent.sizeInBytes(), false, true);
-        BatchRules lower = new BatchRules(CONFIG, sent.sizeInBytes() - 1, false, true);
+        BatchRules exact = new BatchRules(CONFIG, sent.sizeInBytes(), false, true, "uncompressed");
+        BatchRules lower = new BatchRules(CONFIG, sent.sizeInBytes() - 1, false, true, "uncompressed");
 
         RecordParts records = convert(sent, exact).records();
 
@@ -168,7 +245,7 @@ class BatchConversionTest {
         Header[] headers = new Header[500_000];
         Arrays.fill(headers, HEADERS[2]);
         MemoryRecords sent = batch(CompressionType.NONE, new SimpleRecord(0, bytes("k"), bytes("v"), headers));
-        BatchRules rules = new BatchRules(StreamConfig.DEFAULT, 1 << 20, false, false);
+        BatchRules rules = new BatchRules(StreamConfig.DEFAULT, 1 << 20, false, false, "uncompressed");
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         assertThat(convert(batch(CompressionType.NONE, RECORDS)).records().get(0))
                 .isNotNull();
@@ -202,7 +279,7 @@ class BatchConversionTest {
                 .put(block)
                 .flip();
         MemoryRecords sent = withCorrectCrc(bytes.putInt(Records.SIZE_OFFSET, bytes.limit() - Records.LOG_OVERHEAD));
-        BatchRules rules = new BatchRules(CONFIG, 1 << 20, false, true);
+        BatchRules rules = new BatchRules(CONFIG, 1 << 20, false, true, "uncompressed");
         long needed = 2L * (plain.limit() - header);
 
         assertThat(BatchConversion.convert(sent, VERSION, rules, Standing.NONE, 1 << 20))
