@@ -32,6 +32,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-proxy-kafka</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-benchmarks</artifactId>
     </dependency>
     <dependency>

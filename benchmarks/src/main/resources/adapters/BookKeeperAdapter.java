@@ -77,6 +77,11 @@ public final class BookKeeperAdapter extends PeerTarget {
         });
     }
 
+    @Override
+    public CompletableFuture<Void> delete(String id) {
+        return client.newDeleteLedgerOp().withLedgerId(Long.parseLong(id)).execute();
+    }
+
     private record Ledger(LedgerHandle handle, Executor callbackExecutor) implements PeerLog {
         @Override
         public String id() {

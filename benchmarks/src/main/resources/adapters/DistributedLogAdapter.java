@@ -80,6 +80,14 @@ public final class DistributedLogAdapter extends PeerTarget {
         });
     }
 
+    @Override
+    public CompletableFuture<Void> delete(String id) {
+        return inBackground(() -> {
+            namespace.deleteLog(id);
+            return null;
+        });
+    }
+
     private record Stream(String id, AsyncLogWriter writer, Executor callbackExecutor) implements PeerLog {
         @Override
         public void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback) {

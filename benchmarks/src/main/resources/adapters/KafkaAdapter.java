@@ -5,6 +5,7 @@ import io.daybook.benchmarks.load.Payloads;
 import io.daybook.benchmarks.load.RecordSink;
 import io.daybook.benchmarks.peer.PeerTarget;
 import io.daybook.benchmarks.peer.PeerTask;
+import io.daybook.benchmarks.peer.TopicTask;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -65,9 +66,8 @@ public final class KafkaAdapter extends PeerTarget {
                 TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
             }
             NewTopic request = new NewTopic(topic, task.plan().logs(), (short) replicas)
-                    .configs(Map.of(
-                            "min.insync.replicas",
-                            Integer.toString(task.replication().ackQuorum())));
+                    .configs(TopicTask.topicConfigs(
+                            task.replication(), task.plan().logs(), task.steady()));
             admin.createTopics(List.of(request)).all().get();
             // This call returns when every partition has a leader that serves requests.
             consumer.endOffsets(
@@ -80,6 +80,11 @@ public final class KafkaAdapter extends PeerTarget {
 
     private KafkaConsumer<ByteBuffer, ByteBuffer> consumer() {
         return new KafkaConsumer<>(connection, new ByteBufferDeserializer(), new ByteBufferDeserializer());
+    }
+
+    @Override
+    public boolean hasRetention() {
+        return true;
     }
 
     @Override

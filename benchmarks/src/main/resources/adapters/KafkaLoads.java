@@ -1,20 +1,37 @@
+import io.daybook.base.time.SystemClock;
+import io.daybook.benchmarks.compare.Comparison;
 import io.daybook.benchmarks.compare.TopicFigure;
+import io.daybook.benchmarks.load.CompilerWarmup;
+import io.daybook.benchmarks.load.ProgressMonitor;
+import io.daybook.benchmarks.load.Usage;
+import io.daybook.benchmarks.load.VerificationException;
+import io.daybook.benchmarks.peer.PeerResult;
+import io.daybook.benchmarks.peer.PeerTask;
+import io.daybook.benchmarks.peer.TopicPart;
+import io.daybook.benchmarks.peer.TopicRecords;
+import io.daybook.benchmarks.peer.TopicTask;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
@@ -25,59 +42,84 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 /**
- * Measures each {@link TopicFigure} with Kafka's Java client, against Kafka or against a proxy's Kafka port. It runs all
- * loads once to warm up, and once more to measure.
- *
- * <p>The arguments are the result file, the bootstrap servers, the number of brokers, the replication factor, the
- * minimum of in-sync replicas, the records in flight, the warm-up and the duration of each load in milliseconds, and the
- * producer's settings as KEY=VALUE.
+ * Measures each {@link TopicFigure} with Kafka's Java client, against Kafka or against a proxy's Kafka port. The
+ * arguments are the result file and those of a {@link TopicTask}.
  */
 public final class KafkaLoads {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int COMMITS_IN_FLIGHT = 64;
     private static final int PRODUCER_BATCH_BYTES = 1 << 20;
+    private static final int JSON_PARTITIONS = 16;
+    // Compression needs large batches.
+    private static final int JSON_WINDOW_FACTOR = 16;
+    private static final int BACKLOG_WINDOW = 16_000;
+    private static final int REPLAY_RECORDS = 4_000_000;
+    private static final int CATCH_UP_RECORDS = 500_000;
+    private static final int VERIFIED_RECORDS = 10_000;
+    private static final int FOLLOWERS = 100;
+    private static final int FOLLOWED_RECORDS = 100;
 
+    private final TopicTask task;
+    private final PeerTask client;
     private final Map<String, Object> connection;
     private final Admin admin;
-    private final short replicas;
-    private final String inSyncMin;
-    private final int window;
-    private final Map<String, Object> producerSettings = new HashMap<>();
-    private final Map<String, Double> figures = new TreeMap<>();
-    // Records are cut from random bytes, so that no system gains from compression.
-    private final byte[] randomBytes = new byte[16 << 20];
+    private final CompilerWarmup bursts;
+    private final Map<String, Object> figures = new TreeMap<>();
     private int topics;
-    private long loadNanos;
 
-    private KafkaLoads(String[] args) {
-        connection = Map.of("bootstrap.servers", args[1]);
-        admin = Admin.create(connection);
-        replicas = Short.parseShort(args[3]);
-        inSyncMin = args[4];
-        window = Integer.parseInt(args[5]);
-        for (String setting : List.of(args).subList(8, args.length)) {
-            String[] parts = setting.split("=", 2);
-            producerSettings.put(parts[0], parts[1]);
+    /** The work of a load in one period. */
+    private static final class Sample {
+        final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(5), 3);
+        final Map<String, Object> usage = new HashMap<>();
+        final long startNanos = System.nanoTime();
+        final Duration planned;
+        long nanos;
+        long count;
+        long sentBytes;
+        long receivedBytes;
+
+        Sample(Duration planned) {
+            this.planned = planned;
         }
-        producerSettings.putAll(connection);
-        new Random(1).nextBytes(randomBytes);
+
+        boolean continues() {
+            return count == 0 || System.nanoTime() - startNanos < planned.toNanos();
+        }
+
+        double rate() {
+            return count * 1e9 / nanos;
+        }
+
+        double millis(double percentile) {
+            return latencies.getValueAtPercentile(percentile) / 1e6;
+        }
+    }
+
+    /** Does some work, and counts it in the sample. It is repeated until the sample's time is over. */
+    private interface Step {
+        void run(Sample sample) throws Exception;
+    }
+
+    private KafkaLoads(TopicTask task) {
+        this.task = task;
+        client = task.client();
+        connection = Map.of("bootstrap.servers", client.address());
+        admin = Admin.create(connection);
+        bursts = CompilerWarmup.of(client.serverPids(), SystemClock.INSTANCE, ProgressMonitor.NONE);
     }
 
     public static void main(String[] args) {
         int status = 0;
         try {
-            KafkaLoads loads = new KafkaLoads(args);
-            loads.awaitBrokers(Integer.parseInt(args[2]));
-            loads.runAll(Long.parseLong(args[6]));
-            loads.runAll(Long.parseLong(args[7]));
-            List<String> lines = new ArrayList<>();
-            loads.figures.forEach((key, value) -> lines.add(key + "=" + value));
-            Files.write(Path.of(args[0]), lines);
+            KafkaLoads loads = new KafkaLoads(TopicTask.parse(List.of(args).subList(1, args.length)));
+            Files.write(Path.of(args[0]), loads.runAll().lines());
         } catch (Throwable failure) {
             failure.printStackTrace();
             System.err.println(failure.toString().replace('\n', ' '));
@@ -87,10 +129,22 @@ public final class KafkaLoads {
         Runtime.getRuntime().halt(status);
     }
 
+    private PeerResult runAll() throws Exception {
+        awaitBrokers();
+        try {
+            for (TopicPart part : task.parts()) {
+                run(part);
+            }
+            return new PeerResult(figures, null);
+        } catch (VerificationException mismatch) {
+            return new PeerResult(figures, mismatch.getMessage());
+        }
+    }
+
     /** Waits for the brokers, which accept connections before they have registered with the controller. */
-    private void awaitBrokers(int count) throws Exception {
+    private void awaitBrokers() throws Exception {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        while (admin.describeCluster().nodes().get().size() < count) {
+        while (admin.describeCluster().nodes().get().size() < task.brokers()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException("not all brokers registered within %d s".formatted(TIMEOUT.toSeconds()));
             }
@@ -98,195 +152,238 @@ public final class KafkaLoads {
         }
     }
 
-    private void runAll(long millis) throws Exception {
-        loadNanos = TimeUnit.MILLISECONDS.toNanos(millis);
-        TopicPartition largest = null;
-        for (TopicFigure.Load load : TopicFigure.Load.values()) {
-            List<TopicPartition> partitions = createTopic(load.partitions());
-            produce(load, partitions);
-            if (load == TopicFigure.Load.LARGE_RECORDS) {
-                largest = partitions.get(0);
-            }
-        }
-        catchUp(largest);
-        TopicPartition single = createTopic(1).get(0);
-        produceOneAtATime(single);
-        produceAndPoll(createTopic(1).get(0));
-        commit(single);
-    }
-
-    private List<TopicPartition> createTopic(int count) throws Exception {
-        String name = "bench-" + topics++;
-        NewTopic topic = new NewTopic(name, count, replicas).configs(Map.of("min.insync.replicas", inSyncMin));
-        admin.createTopics(List.of(topic)).all().get();
-        List<TopicPartition> partitions = IntStream.range(0, count)
-                .mapToObj(index -> new TopicPartition(name, index))
-                .toList();
-        try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(Map.of())) {
-            // This call returns when every partition has a leader that serves requests.
-            consumer.endOffsets(partitions, TIMEOUT);
-        }
-        return partitions;
-    }
-
-    private void produce(TopicFigure.Load load, List<TopicPartition> partitions) throws Exception {
-        Histogram latencies = histogram();
-        Semaphore slots = new Semaphore(window);
-        AtomicReference<Exception> failed = new AtomicReference<>();
-        try (KafkaProducer<byte[], byte[]> producer = producer(partitions.size())) {
-            // The first record opens the partition, which is not part of the measurement.
-            for (TopicPartition partition : partitions) {
-                producer.send(record(partition, load.recordBytes(), 0)).get();
-            }
-            long count = 0;
-            long start = System.nanoTime();
-            for (long now = start; now - start < loadNanos && failed.get() == null; count++) {
-                slots.acquire();
-                long sent = now = System.nanoTime();
-                long offset = 1 + count / partitions.size();
-                TopicPartition partition = partitions.get((int) (count % partitions.size()));
-                producer.send(record(partition, load.recordBytes(), offset), (stored, failure) -> {
-                    if (failure != null || stored.offset() != offset) {
-                        failed.compareAndSet(
-                                null, new IOException("the record for offset " + offset + " got " + stored, failure));
+    private void run(TopicPart part) throws Exception {
+        int window = client.plan().window();
+        switch (part) {
+            case SMALL, LARGE -> {
+                for (TopicFigure.Load load : TopicFigure.Load.values()) {
+                    if (load.part() == part) {
+                        produce(randomTopic(load.partitions(), load.recordBytes()), window, load.rate(), load.p99());
                     }
-                    latencies.recordValue(System.nanoTime() - sent);
-                    slots.release();
-                });
+                }
             }
-            slots.acquire(window);
-            if (failed.get() != null) {
-                throw failed.get();
+            case JSON ->
+                produce(
+                        jsonTopic(JSON_PARTITIONS),
+                        JSON_WINDOW_FACTOR * window,
+                        TopicFigure.JSON_RATE,
+                        TopicFigure.JSON_P99);
+            case REPLAY -> {
+                Sample replay = consume(jsonTopic(JSON_PARTITIONS), REPLAY_RECORDS, TopicFigure.REPLAY_RATE);
+                put(TopicFigure.REPLAY_RATE, replay.rate());
+                put(TopicFigure.REPLAY_BYTES, (double) replay.receivedBytes / replay.count);
+                if (replay.usage.get("serverCpuUser") instanceof Double user
+                        && replay.usage.get("serverCpuSys") instanceof Double system) {
+                    put(TopicFigure.REPLAY_CPU, (user + system) * 1e9 / replay.count);
+                }
             }
-            put(load.rate(), count * 1e9 / (System.nanoTime() - start));
-            put(load.p99(), millis(latencies, 99));
+            case CATCH_UP -> {
+                Sample catchUp = consume(randomTopic(1, 1024), CATCH_UP_RECORDS, TopicFigure.CATCH_UP);
+                put(TopicFigure.CATCH_UP, catchUp.rate() * 1024 / 1e6);
+            }
+            case FOLLOWERS -> follow();
+            case LATENCY -> sendSingleRecords();
+            case COMMIT -> commit();
         }
     }
 
-    /** Reads a partition from its start to its end, repeatedly, and verifies the order of the records. */
-    private void catchUp(TopicPartition partition) throws IOException {
-        try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(Map.of())) {
-            consumer.assign(List.of(partition));
-            long end = consumer.endOffsets(List.of(partition)).get(partition);
+    // ---- measuring
+
+    /** Warms up with all variants of a load, measures each, and returns the fastest. */
+    private Sample measure(TopicFigure figure, Step... variants) throws Exception {
+        CompilerWarmup.Load<Exception> all = time -> {
             long bytes = 0;
-            long start = System.nanoTime();
-            for (long next = end; System.nanoTime() - start < loadNanos; ) {
-                if (next == end) {
-                    next = 0;
-                    consumer.seek(partition, next);
-                }
-                for (ConsumerRecord<ByteBuffer, ByteBuffer> record : poll(consumer)) {
-                    verify(record, next++);
-                    bytes += record.serializedValueSize();
-                }
+            for (Step variant : variants) {
+                bytes += sample(variant, time.dividedBy(variants.length)).sentBytes;
             }
-            put(TopicFigure.CATCH_UP, bytes * 1e3 / (System.nanoTime() - start));
+            return bytes;
+        };
+        Duration warmup = client.plan().warmup();
+        if (client.steady()) {
+            warmup = bursts.run(warmup, all);
+        } else {
+            all.run(warmup);
+        }
+
+        List<Sample> samples = new ArrayList<>();
+        for (Step variant : variants) {
+            Sample sample = sample(variant, client.plan().duration());
+            samples.add(sample);
+            if (client.steady()) {
+                bursts.rest(sample.sentBytes, sample.startNanos);
+            }
+        }
+        Sample best = samples.stream().max(Comparator.comparing(Sample::rate)).orElseThrow();
+        figures.put(figure + ".warmupSeconds", warmup.toSeconds());
+        figures.put(
+                figure + ".variants",
+                samples.stream().map(each -> Math.round(each.rate())).toList());
+        figures.put(figure + ".compilerShare", Comparison.compilerShare(best.usage));
+        return best;
+    }
+
+    private Sample sample(Step step, Duration time) throws Exception {
+        Usage before = usage();
+        Sample sample = new Sample(time);
+        while (sample.continues()) {
+            step.run(sample);
+        }
+        sample.nanos = System.nanoTime() - sample.startNanos;
+        usage().put(sample.usage, before, sample.count);
+        return sample;
+    }
+
+    private Usage usage() {
+        return Usage.of(client.serverPids(), List.of(ProcessHandle.current().pid()), SystemClock.INSTANCE);
+    }
+
+    /** Returns a step that counts an operation and records its latency. */
+    private static Step timed(Step operation) {
+        return sample -> {
+            long start = System.nanoTime();
+            operation.run(sample);
+            sample.latencies.recordValue(System.nanoTime() - start);
+            sample.count++;
+        };
+    }
+
+    private void put(TopicFigure figure, double value) {
+        figures.put(figure.name(), value);
+    }
+
+    // ---- the loads
+
+    private void produce(Topic topic, int window, TopicFigure rate, TopicFigure p99) throws Exception {
+        try (topic;
+                KafkaProducer<byte[], byte[]> prompt = topic.producer(0);
+                KafkaProducer<byte[], byte[]> lingering = topic.producer(5)) {
+            Sample best = measure(
+                    rate,
+                    sample -> topic.sendWhile(prompt, window, sample, sample::continues),
+                    sample -> topic.sendWhile(lingering, window, sample, sample::continues));
+            put(rate, best.rate());
+            put(p99, best.millis(99));
+            topic.verifyLast();
         }
     }
 
-    private void produceOneAtATime(TopicPartition partition) throws Exception {
-        try (KafkaProducer<byte[], byte[]> producer = producer(1)) {
-            Histogram latencies = repeat(
-                    offset -> producer.send(record(partition, 100, offset)).get());
-            put(TopicFigure.SINGLE_P50, millis(latencies, 50));
-            put(TopicFigure.SINGLE_P99, millis(latencies, 99));
-        }
-    }
-
-    private void produceAndPoll(TopicPartition partition) throws Exception {
-        try (KafkaProducer<byte[], byte[]> producer = producer(1);
-                KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(Map.of())) {
-            consumer.assign(List.of(partition));
-            consumer.seek(partition, 0);
-            Histogram latencies = repeat(offset -> {
-                producer.send(record(partition, 100, offset));
-                verify(poll(consumer).iterator().next(), offset);
+    /** Writes a backlog, and reads all of it repeatedly. */
+    private Sample consume(Topic topic, int records, TopicFigure figure) throws Exception {
+        // After each pass, the consumer has a fetch outstanding at the end of the topic.
+        try (topic;
+                Reader reader = new Reader(topic, Map.of("fetch.max.wait.ms", 10))) {
+            try (KafkaProducer<byte[], byte[]> producer = topic.producer(100)) {
+                topic.sendWhile(producer, BACKLOG_WINDOW, new Sample(Duration.ZERO), () -> topic.sent < records);
+            }
+            return measure(figure, sample -> {
+                sample.receivedBytes -= total(reader.consumer.metrics(), "incoming-byte-total");
+                reader.seek(0);
+                reader.readUpTo(records);
+                sample.receivedBytes += total(reader.consumer.metrics(), "incoming-byte-total");
+                sample.count += records;
             });
-            put(TopicFigure.DELIVERY_P50, millis(latencies, 50));
-            put(TopicFigure.DELIVERY_P99, millis(latencies, 99));
         }
     }
 
-    private void commit(TopicPartition partition) throws Exception {
-        Map<String, Object> group = Map.of("group.id", partition.topic(), "enable.auto.commit", false);
-        try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(group)) {
-            Histogram latencies =
-                    repeat(offset -> consumer.commitSync(Map.of(partition, new OffsetAndMetadata(offset))));
-            put(TopicFigure.COMMIT_P50, millis(latencies, 50));
+    /** Sends a batch whenever all followers have received the previous one. */
+    private void follow() throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(FOLLOWERS);
+        try (Topic topic = jsonTopic(1);
+                KafkaProducer<byte[], byte[]> producer = topic.producer(100)) {
+            List<Reader> readers = IntStream.range(0, FOLLOWERS)
+                    .mapToObj(index -> new Reader(topic, Map.of()))
+                    .toList();
+            Sample batches = measure(TopicFigure.FOLLOWERS_RATE, timed(sample -> {
+                long end = topic.sent + FOLLOWED_RECORDS;
+                List<Future<?>> deliveries = new ArrayList<>();
+                readers.forEach(reader -> deliveries.add(threads.submit(() -> reader.readUpTo(end))));
+                List<Future<?>> appends = new ArrayList<>();
+                while (topic.sent < end) {
+                    appends.add(producer.send(topic.nextRecord()));
+                }
+                producer.flush();
+                awaitAll(appends);
+                awaitAll(deliveries);
+            }));
+            put(TopicFigure.FOLLOWERS_RATE, batches.rate() * FOLLOWERS * FOLLOWED_RECORDS);
+            put(TopicFigure.FOLLOWERS_P99, batches.millis(99));
+            awaitAll(readers.stream()
+                    .<Future<?>>map(reader -> threads.submit(reader::close))
+                    .toList());
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    private static void awaitAll(List<Future<?>> tasks) throws Exception {
+        try {
+            for (Future<?> task : tasks) {
+                task.get();
+            }
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof VerificationException mismatch ? mismatch : failed;
+        }
+    }
+
+    private void sendSingleRecords() throws Exception {
+        try (Topic topic = randomTopic(1, 100);
+                KafkaProducer<byte[], byte[]> producer = topic.producer(0);
+                Reader reader = new Reader(topic, Map.of())) {
+            Sample single = measure(
+                    TopicFigure.SINGLE_P50,
+                    timed(sample -> producer.send(topic.nextRecord()).get()));
+            put(TopicFigure.SINGLE_P50, single.millis(50));
+            put(TopicFigure.SINGLE_P99, single.millis(99));
+            reader.readUpTo(topic.sent);
+
+            Sample delivery = measure(TopicFigure.DELIVERY_P50, timed(sample -> {
+                producer.send(topic.nextRecord());
+                reader.readUpTo(topic.sent);
+            }));
+            put(TopicFigure.DELIVERY_P50, delivery.millis(50));
+            put(TopicFigure.DELIVERY_P99, delivery.millis(99));
+        }
+    }
+
+    private void commit() throws Exception {
+        try (Topic topic = randomTopic(1, 100);
+                KafkaConsumer<ByteBuffer, ByteBuffer> consumer =
+                        consumer(Map.of("group.id", topic.name, "enable.auto.commit", false))) {
+            TopicPartition partition = topic.partitions.get(0);
+            Step commitSync = sample -> consumer.commitSync(Map.of(partition, new OffsetAndMetadata(sample.count)));
+            put(
+                    TopicFigure.COMMIT_P50,
+                    measure(TopicFigure.COMMIT_P50, timed(commitSync)).millis(50));
 
             CompletableFuture<Void> failed = new CompletableFuture<>();
-            AtomicInteger committed = new AtomicInteger();
-            long start = System.nanoTime();
-            while (System.nanoTime() - start < loadNanos) {
-                Map<TopicPartition, OffsetAndMetadata> offsets =
-                        Map.of(partition, new OffsetAndMetadata(committed.get()));
+            Sample pipelined = measure(TopicFigure.COMMIT_RATE, sample -> {
                 for (int i = 1; i < COMMITS_IN_FLIGHT; i++) {
-                    consumer.commitAsync(offsets, (ignored, failure) -> {
-                        if (failure == null) {
-                            committed.incrementAndGet();
-                        } else {
+                    consumer.commitAsync(Map.of(partition, new OffsetAndMetadata(sample.count)), (offsets, failure) -> {
+                        if (failure != null) {
                             failed.completeExceptionally(failure);
                         }
                     });
                 }
-                consumer.commitSync(offsets);
-                committed.incrementAndGet();
+                sample.count += COMMITS_IN_FLIGHT;
+                commitSync.run(sample);
                 failed.getNow(null);
+            });
+            put(TopicFigure.COMMIT_RATE, pipelined.rate());
+            long stored = consumer.committed(Set.of(partition)).get(partition).offset();
+            if (stored != pipelined.count) {
+                throw new VerificationException("committed offset %d, but read %d".formatted(pipelined.count, stored));
             }
-            put(TopicFigure.COMMIT_RATE, committed.get() * 1e9 / (System.nanoTime() - start));
         }
     }
 
-    private interface Operation {
-        void run(long number) throws Exception;
+    // ---- the clients
+
+    private Topic randomTopic(int partitions, int recordBytes) throws Exception {
+        return new Topic(partitions, TopicRecords.random(recordBytes), "none");
     }
 
-    /** Returns the latencies of an operation that is repeated. The first run, which connects, is not measured. */
-    private Histogram repeat(Operation operation) throws Exception {
-        Histogram latencies = histogram();
-        operation.run(0);
-        long start = System.nanoTime();
-        for (long number = 1, before = start; before - start < loadNanos; number++) {
-            operation.run(number);
-            long now = System.nanoTime();
-            latencies.recordValue(now - before);
-            before = now;
-        }
-        return latencies;
-    }
-
-    /** Returns a record whose value starts with the offset that it must get. */
-    private ProducerRecord<byte[], byte[]> record(TopicPartition partition, int bytes, long offset) {
-        int from = (int) ((offset + 1009L * partition.partition()) * bytes % (randomBytes.length - bytes));
-        byte[] value = ByteBuffer.allocate(bytes)
-                .putLong(offset)
-                .put(randomBytes, from, bytes - Long.BYTES)
-                .array();
-        return new ProducerRecord<>(partition.topic(), partition.partition(), null, value);
-    }
-
-    private static void verify(ConsumerRecord<ByteBuffer, ByteBuffer> record, long expected) throws IOException {
-        long number = record.value().getLong(record.value().position());
-        if (record.offset() != expected || number != expected) {
-            throw new IOException(
-                    "expected record %d, but got record %d at offset %d".formatted(expected, number, record.offset()));
-        }
-    }
-
-    private static ConsumerRecords<ByteBuffer, ByteBuffer> poll(KafkaConsumer<ByteBuffer, ByteBuffer> consumer)
-            throws IOException {
-        ConsumerRecords<ByteBuffer, ByteBuffer> records = consumer.poll(TIMEOUT);
-        if (records.isEmpty()) {
-            throw new IOException("the consumer received nothing for %d s".formatted(TIMEOUT.toSeconds()));
-        }
-        return records;
-    }
-
-    private KafkaProducer<byte[], byte[]> producer(int partitions) {
-        Map<String, Object> settings = new HashMap<>(producerSettings);
-        // Each open batch takes its full size from the producer's memory.
-        settings.putIfAbsent("batch.size", PRODUCER_BATCH_BYTES / partitions);
-        return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+    private Topic jsonTopic(int partitions) throws Exception {
+        return new Topic(partitions, TopicRecords.json(), "lz4");
     }
 
     private KafkaConsumer<ByteBuffer, ByteBuffer> consumer(Map<String, Object> extra) {
@@ -295,15 +392,138 @@ public final class KafkaLoads {
         return new KafkaConsumer<>(settings, new ByteBufferDeserializer(), new ByteBufferDeserializer());
     }
 
-    private static Histogram histogram() {
-        return new Histogram(TimeUnit.MINUTES.toNanos(5), 3);
+    /** Returns a counter of a client's connections to all brokers. */
+    private static long total(Map<MetricName, ? extends Metric> metrics, String name) {
+        return metrics.values().stream()
+                .filter(metric -> metric.metricName().name().equals(name)
+                        && !metric.metricName().tags().containsKey("node-id"))
+                .mapToLong(metric -> ((Number) metric.metricValue()).longValue())
+                .sum();
     }
 
-    private static double millis(Histogram latencies, double percentile) {
-        return latencies.getValueAtPercentile(percentile) / 1e6;
+    /** A new topic, whose partitions get records in turns. Closing it deletes it. */
+    private final class Topic implements AutoCloseable {
+        final String name = "bench-" + topics++;
+        final List<TopicPartition> partitions;
+        final TopicRecords records;
+        final String codec;
+        long sent;
+
+        Topic(int count, TopicRecords records, String codec) throws Exception {
+            this.records = records;
+            this.codec = codec;
+            partitions = IntStream.range(0, count)
+                    .mapToObj(index -> new TopicPartition(name, index))
+                    .toList();
+            NewTopic topic = new NewTopic(
+                            name, count, (short) client.replication().writeQuorum())
+                    .configs(TopicTask.topicConfigs(client.replication(), count, client.steady()));
+            admin.createTopics(List.of(topic)).all().get();
+            try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(Map.of())) {
+                // This call returns when every partition has a leader that serves requests.
+                consumer.endOffsets(partitions, TIMEOUT);
+            }
+        }
+
+        KafkaProducer<byte[], byte[]> producer(int lingerMillis) {
+            Map<String, Object> settings = new HashMap<>(connection);
+            // Each open batch takes its full size from the producer's memory.
+            settings.put("batch.size", PRODUCER_BATCH_BYTES / partitions.size());
+            settings.put("linger.ms", lingerMillis);
+            settings.put("compression.type", codec);
+            settings.putAll(client.settings());
+            return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+        }
+
+        ProducerRecord<byte[], byte[]> nextRecord() {
+            int index = (int) (sent % partitions.size());
+            long offset = sent++ / partitions.size();
+            return new ProducerRecord<>(name, index, records.key(index, offset), records.value(index, offset));
+        }
+
+        /** Keeps {@code window} records in flight, checks their offsets, and waits for the last of them. */
+        void sendWhile(KafkaProducer<byte[], byte[]> producer, int window, Sample sample, BooleanSupplier condition)
+                throws Exception {
+            Semaphore slots = new Semaphore(window);
+            AtomicReference<Exception> failed = new AtomicReference<>();
+            sample.sentBytes -= total(producer.metrics(), "outgoing-byte-total");
+            for (; condition.getAsBoolean() && failed.get() == null; sample.count++) {
+                slots.acquire();
+                long start = System.nanoTime();
+                long offset = sent / partitions.size();
+                producer.send(nextRecord(), (stored, failure) -> {
+                    if (failure != null) {
+                        failed.compareAndSet(null, failure);
+                    } else if (stored.offset() != offset) {
+                        failed.compareAndSet(null, new VerificationException("record " + offset + " got " + stored));
+                    }
+                    sample.latencies.recordValue(System.nanoTime() - start);
+                    slots.release();
+                });
+            }
+            slots.acquire(window);
+            sample.sentBytes += total(producer.metrics(), "outgoing-byte-total");
+            if (failed.get() != null) {
+                throw failed.get();
+            }
+        }
+
+        void verifyLast() {
+            try (Reader reader = new Reader(this, Map.of())) {
+                reader.seek(Math.max(0, sent / partitions.size() - VERIFIED_RECORDS));
+                reader.readUpTo(sent);
+            }
+        }
+
+        @Override
+        public void close() throws Exception {
+            admin.deleteTopics(List.of(name)).all().get();
+        }
     }
 
-    private void put(TopicFigure figure, double value) {
-        figures.put(figure.name(), value);
+    /** A consumer of a whole topic, which verifies the order and the content of the records. */
+    private final class Reader implements AutoCloseable {
+        final Topic topic;
+        final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
+        final long[] next;
+
+        Reader(Topic topic, Map<String, Object> settings) {
+            this.topic = topic;
+            next = new long[topic.partitions.size()];
+            consumer = consumer(settings);
+            consumer.assign(topic.partitions);
+            seek(0);
+        }
+
+        void seek(long offset) {
+            Arrays.fill(next, offset);
+            topic.partitions.forEach(partition -> consumer.seek(partition, offset));
+        }
+
+        /** Reads until the positions in all partitions add up to {@code records}. */
+        void readUpTo(long records) {
+            for (long read = Arrays.stream(next).sum(); read < records; ) {
+                ConsumerRecords<ByteBuffer, ByteBuffer> polled = consumer.poll(TIMEOUT);
+                if (polled.isEmpty()) {
+                    throw new VerificationException(
+                            "%s stopped after %d of %d records".formatted(topic.name, read, records));
+                }
+                polled.forEach(this::verify);
+                read += polled.count();
+            }
+        }
+
+        private void verify(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+            long expected = next[record.partition()]++;
+            if (record.offset() != expected) {
+                throw new VerificationException("expected offset %d, but got %d".formatted(expected, record.offset()));
+            }
+            topic.records.verify(record.partition(), expected, record.key(), record.value());
+        }
+
+        @Override
+        public void close() {
+            consumer.close();
+        }
     }
 }

@@ -15,6 +15,8 @@ public final class Comparison {
     /** The key of the maximum throughput, which is measured in a closed loop before a run at half of that rate. */
     public static final String MAX_THROUGHPUT_KEY = "maxEntriesPerS";
 
+    private static final double WARM_COMPILER_SHARE_MAX = 0.1;
+
     /** The figures to compare, in display order. */
     public enum Figure {
         MAX_THROUGHPUT(MAX_THROUGHPUT_KEY, "most, closed loop", "entries/s", true),
@@ -88,6 +90,15 @@ public final class Comparison {
                         && total.doubleValue() > 0
                 ? 1 - withoutCompilers.doubleValue() / total.doubleValue()
                 : 0;
+    }
+
+    /** Prints a warning if the JIT compilers took a large share of the CPU time of a measurement. */
+    public static void warnIfCold(String subject, double compilerShare) {
+        if (compilerShare > WARM_COMPILER_SHARE_MAX) {
+            System.err.printf(
+                    "  %s was still warming up: JIT compilers took %d%% of its CPU time; use a longer --warmup%n",
+                    subject, Math.round(compilerShare * 100));
+        }
     }
 
     /** Returns the number of pairs added so far. */

@@ -2,6 +2,9 @@ package io.daybook.benchmarks.compare;
 
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.ledger.Replication;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The workload that every system of a comparison runs.
@@ -11,9 +14,43 @@ import io.daybook.ledger.Replication;
  *     that it reached
  * @param windowMax the limit on appends in flight in an open loop
  * @param verifiedBytes how much each system reads back, or {@link Long#MAX_VALUE} for all data
+ * @param steady whether each system is warmed up until its compilers are quiet, and deletes old data
  */
 public record ComparisonCase(
-        String logNoun, LoadPlan plan, Replication replication, boolean halfRate, int windowMax, long verifiedBytes) {
+        String logNoun,
+        LoadPlan plan,
+        Replication replication,
+        boolean halfRate,
+        int windowMax,
+        long verifiedBytes,
+        boolean steady) {
+    /** Makes Daybook's bookies free space as often as the peers do in a steady state. */
+    static final List<String> FREQUENT_GC = List.of("bookie.gc.wait=5s");
+
+    /** Creates a workload with a warm-up of fixed length. */
+    public ComparisonCase(
+            String logNoun,
+            LoadPlan plan,
+            Replication replication,
+            boolean halfRate,
+            int windowMax,
+            long verifiedBytes) {
+        this(logNoun, plan, replication, halfRate, windowMax, verifiedBytes, false);
+    }
+
+    /** Returns the settings of a peer's servers. The entries of {@code overrides} take precedence. */
+    Map<String, String> serverSettings(Peer peer, Map<String, String> overrides) {
+        Map<String, String> settings = new TreeMap<>();
+        if (steady && peer.product() == StockRelease.Product.KAFKA) {
+            settings.put("log.retention.check.interval.ms", "5000");
+            settings.put("log.initial.task.delay.ms", "5000");
+            settings.put("log.segment.delete.delay.ms", "5000");
+        } else if (steady) {
+            settings.put("gcWaitTime", "5000");
+        }
+        settings.putAll(overrides);
+        return peer.serverSettings(settings);
+    }
 
     /** Returns the name in reports, such as {@code ledger/write/1024B/w1000/l1}. */
     String name() {

@@ -76,7 +76,9 @@ public record ComparisonReport(
 
     public String heading() {
         String runs = reps == 1 ? "one run each" : "medians of " + reps + " runs each";
-        return "%s, replication %s, %s".formatted(workload.name(), workload.replication(), runs);
+        return "%s, replication %s, %s%s"
+                .formatted(
+                        workload.name(), workload.replication(), runs, workload.steady() ? " in a steady state" : "");
     }
 
     public Summary summary() {

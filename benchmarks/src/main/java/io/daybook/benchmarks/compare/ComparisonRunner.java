@@ -44,6 +44,7 @@ public final class ComparisonRunner {
             try (LocalCluster cluster =
                     new LocalCluster(directory, setup.mainClass(), setup.servers(), PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::cancelStart);
+                cluster.configureBookies(workload.steady() ? ComparisonCase.FREQUENT_GC : List.of());
                 cluster.start(setup.initializer());
                 return measure(
                         cluster,
@@ -83,7 +84,7 @@ public final class ComparisonRunner {
         PeerRun client = PeerRun.of(release, directory);
         try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
             workspace.onAbort(cluster::close);
-            String address = cluster.start(setup.servers(), peer.serverSettings(setup.serverSettings()));
+            String address = cluster.start(setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
             return measurePeer(peer, client, cluster, address);
         }
     }
@@ -95,7 +96,7 @@ public final class ComparisonRunner {
             workspace.onAbort(metadata::cancelStart);
             workspace.onAbort(cluster::close);
             metadata.start(setup.initializer());
-            cluster.start(metadata.uri(), setup.servers(), peer.serverSettings(setup.serverSettings()));
+            cluster.start(metadata.uri(), setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
             return measurePeer(peer, client, cluster, metadata.uri());
         }
     }
@@ -114,7 +115,8 @@ public final class ComparisonRunner {
                                 workload.replication(),
                                 // The floor cannot read.
                                 peer == Peer.FLOOR ? 0 : workload.verifiedBytes(),
-                                peer.clientSettings(plan, setup.clientSettings())),
+                                peer.clientSettings(plan, setup.clientSettings()),
+                                workload.steady()),
                         clients));
     }
 
@@ -179,6 +181,9 @@ public final class ComparisonRunner {
         arguments.addAll(setup.daybookArguments());
         arguments.addAll(List.of("--warmup", plan.warmup().toMillis() + "ms"));
         arguments.addAll(List.of("--duration", plan.duration().toMillis() + "ms"));
+        if (workload.steady()) {
+            arguments.add("--steady");
+        }
         if (workload.verifiedBytes() < Long.MAX_VALUE) {
             arguments.addAll(List.of("--verify-last", workload.verifiedBytes() + "B"));
         }

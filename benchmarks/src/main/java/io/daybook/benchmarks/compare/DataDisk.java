@@ -2,6 +2,7 @@ package io.daybook.benchmarks.compare;
 
 import io.daybook.base.time.Clock;
 import io.daybook.benchmarks.load.LoadPlan;
+import io.daybook.benchmarks.load.SteadyWriteLoad;
 import io.daybook.benchmarks.load.SyncedFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -45,6 +46,12 @@ public final class DataDisk {
         } finally {
             Files.deleteIfExists(path);
         }
+    }
+
+    /** Returns the free space that a run in a steady state needs, including the reserve. */
+    public static long steadySpaceNeeded(int logs, int replicas) {
+        // Two generations of logs, and one whose space is not free yet.
+        return RESERVE_BYTES + 3L * replicas * SteadyWriteLoad.retainedBytes(logs);
     }
 
     /**

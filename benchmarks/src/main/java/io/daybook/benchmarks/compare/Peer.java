@@ -19,7 +19,9 @@ public enum Peer {
     /** Kafka as it is usually deployed: it acknowledges records that are replicated, but not synced. */
     KAFKA(Product.KAFKA),
     KAFKA_FSYNC(Product.KAFKA),
-    FLOOR(null);
+    FLOOR(null),
+    /** Kafka with a producer that waits for larger batches. */
+    KAFKA_TUNED(Product.KAFKA);
 
     private static final int DISTRIBUTEDLOG_RECORD_BYTES_MAX = 1_040_384;
     private static final int KAFKA_BATCH_BYTES = 1 << 20;
@@ -121,7 +123,7 @@ public enum Peer {
             settings.putAll(distributedLogSettings());
         } else if (product == Product.KAFKA) {
             settings.put("acks", "all");
-            settings.put("linger.ms", "0");
+            settings.put("linger.ms", this == KAFKA_TUNED ? "5" : "0");
             // Each open batch takes its full size from the producer's memory.
             settings.put(
                     "batch.size", Integer.toString(Math.max(KAFKA_BATCH_BYTES_MIN, KAFKA_BATCH_BYTES / plan.logs())));

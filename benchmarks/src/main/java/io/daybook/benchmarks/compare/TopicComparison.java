@@ -1,24 +1,31 @@
 package io.daybook.benchmarks.compare;
 
 import io.daybook.benchmarks.child.Children;
+import io.daybook.benchmarks.compare.ComparisonSeries.SystemRun;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LocalCluster;
-import io.daybook.ledger.Replication;
+import io.daybook.benchmarks.load.VerificationException;
+import io.daybook.benchmarks.peer.PeerResult;
+import io.daybook.benchmarks.peer.PeerTask;
+import io.daybook.benchmarks.peer.TopicPart;
+import io.daybook.benchmarks.peer.TopicTask;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * Runs Kafka's Java client against Kafka and against the Kafka port of one proxy, each time on a new cluster. For
  * reference, it also runs the producer's loads with Daybook's client through the gRPC port.
  */
 public final class TopicComparison {
+    private final ComparisonCase workload;
     private final LoadPlan plan;
-    private final Replication replication;
     private final StockRelease release;
     private final ComparisonSetup setup;
     private final ComparisonWorkspace workspace;
@@ -26,7 +33,7 @@ public final class TopicComparison {
     public TopicComparison(
             ComparisonCase workload, StockRelease release, ComparisonSetup setup, ComparisonWorkspace workspace) {
         this.plan = workload.plan();
-        this.replication = workload.replication();
+        this.workload = workload;
         this.release = release;
         this.setup = setup;
         this.workspace = workspace;
@@ -34,79 +41,139 @@ public final class TopicComparison {
 
     /** Runs all systems in turns, and returns the results. */
     public TopicReport run(List<Peer> peers, int reps) throws IOException {
-        TopicReport report = new TopicReport();
-        for (int rep = 1; rep <= reps; rep++) {
-            System.err.printf("run %d of %d on daybook …%n", rep, reps);
-            Map<TopicFigure, Double> ours =
-                    onDaybook((cluster, proxy, directory) -> runLoads(proxy.kafka(), 1, directory));
-            for (Peer peer : peers) {
-                System.err.printf("run %d of %d on %s …%n", rep, reps, peer);
-                report.add(peer.toString(), ours, onKafka(peer));
-            }
-            System.err.printf("run %d of %d on daybook through gRPC …%n", rep, reps);
-            report.add(TopicReport.GRPC, ours, onDaybook(this::runGrpcLoads));
+        return run(peers, List.of(TopicPart.values()), new ComparisonSeries(reps, null, null));
+    }
+
+    /** Runs some of the loads in the rounds of {@code series}, and returns the results. */
+    public TopicReport run(List<Peer> peers, List<TopicPart> parts, ComparisonSeries series) throws IOException {
+        Map<String, SystemRun> systems = new LinkedHashMap<>();
+        systems.put(
+                ComparisonSeries.DAYBOOK,
+                rep -> onDaybook((cluster, proxy, directory) ->
+                        runLoads(task(1, parts, proxy.kafka(), cluster.pidsWithProxies()), directory)));
+        peers.forEach(peer -> systems.put(peer.toString(), rep -> onKafka(peer, parts)));
+        List<TopicFigure.Load> grpcLoads = Stream.of(TopicFigure.Load.values())
+                .filter(load -> parts.contains(load.part()))
+                .toList();
+        if (!grpcLoads.isEmpty()) {
+            systems.put(
+                    TopicReport.GRPC,
+                    rep -> onDaybook(
+                            (cluster, proxy, directory) -> runGrpcLoads(grpcLoads, cluster, proxy, directory)));
         }
+        systems.replaceAll((name, system) -> rep -> {
+            System.err.printf("run %d on %s …%n", rep, name);
+            return system.run(rep);
+        });
+
+        TopicReport report = new TopicReport();
+        series.run(systems, round -> {
+            Map<TopicFigure, Double> ours = figures(Objects.requireNonNull(round.get(ComparisonSeries.DAYBOOK)));
+            round.forEach((system, run) -> {
+                if (!system.equals(ComparisonSeries.DAYBOOK)) {
+                    report.add(system, ours, figures(run));
+                }
+            });
+        });
         return report;
     }
 
+    private static Map<TopicFigure, Double> figures(Map<String, Object> run) {
+        Map<TopicFigure, Double> figures = new EnumMap<>(TopicFigure.class);
+        for (TopicFigure figure : TopicFigure.values()) {
+            if (run.get(figure.name()) instanceof Number value) {
+                figures.put(figure, value.doubleValue());
+            }
+        }
+        return figures;
+    }
+
     private interface DaybookClient {
-        Map<TopicFigure, Double> run(LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory)
+        Map<String, Object> run(LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory)
                 throws IOException;
     }
 
-    private Map<TopicFigure, Double> onDaybook(DaybookClient client) throws IOException {
+    private Map<String, Object> onDaybook(DaybookClient client) throws IOException {
         return workspace.run(directory -> {
             try (LocalCluster cluster =
                     new LocalCluster(directory, setup.mainClass(), setup.servers(), PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::close);
+                cluster.configureBookies(ComparisonCase.FREQUENT_GC);
                 cluster.start(setup.initializer());
-                return client.run(cluster, cluster.startProxy(setup.daybookArguments()), directory);
+                List<String> options = new ArrayList<>(List.of("--set", "client.stream.read-grace=5s"));
+                options.addAll(setup.daybookArguments());
+                LocalCluster.ProxyAddresses proxy = cluster.startProxy(options);
+                enableKafkaBatches(cluster, directory);
+                return client.run(cluster, proxy, directory);
             }
         });
     }
 
-    private Map<TopicFigure, Double> onKafka(Peer peer) throws IOException {
-        return workspace.run(directory -> {
-            try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
-                workspace.onAbort(cluster::close);
-                int brokers = setup.servers();
-                String address = cluster.start(brokers, peer.serverSettings(setup.serverSettings()));
-                return runLoads(address, brokers, directory);
-            }
-        });
-    }
-
-    private Map<TopicFigure, Double> runLoads(String address, int brokers, Path directory) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of(address));
-        LongStream.of(
-                        brokers,
-                        replication.writeQuorum(),
-                        replication.ackQuorum(),
-                        plan.window(),
-                        plan.warmup().toMillis(),
-                        plan.duration().toMillis())
-                .forEach(number -> arguments.add(Long.toString(number)));
-        Map<String, String> settings = Peer.KAFKA.clientSettings(plan, Map.of());
-        // The client chooses the batch size for each number of partitions.
-        settings.remove("batch.size");
-        settings.putAll(setup.clientSettings());
-        settings.forEach((key, value) -> arguments.add(key + "=" + value));
-        try (Children clients = new Children()) {
-            workspace.onAbort(clients::kill);
-            Map<TopicFigure, Double> figures = new EnumMap<>(TopicFigure.class);
-            for (String line : PeerRun.of(release, "KafkaLoads", directory).runProgram(arguments, clients)) {
-                String[] parts = line.split("=", 2);
-                figures.put(TopicFigure.valueOf(parts[0]), Double.valueOf(parts[1]));
-            }
-            return figures;
+    private void enableKafkaBatches(LocalCluster cluster, Path directory) throws IOException {
+        try (Children commands = new Children()) {
+            workspace.onAbort(commands::kill);
+            System.err.println("  enabling kafka-batches, which is off by default");
+            List<String> arguments =
+                    List.of("cluster", "enable", "kafka-batches", "--yes", "-o", "json", "--metadata", cluster.uri());
+            ComparisonRunner.runBench(setup, arguments, commands, directory);
         }
     }
 
-    private Map<TopicFigure, Double> runGrpcLoads(
-            LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory) throws IOException {
-        Map<TopicFigure, Double> figures = new EnumMap<>(TopicFigure.class);
-        for (TopicFigure.Load load : TopicFigure.Load.values()) {
-            List<String> arguments = new ArrayList<>(List.of("bench", "write", "-o", "json", "--keep"));
+    private Map<String, Object> onKafka(Peer peer, List<TopicPart> parts) throws IOException {
+        return workspace.run(directory -> {
+            try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
+                workspace.onAbort(cluster::close);
+                String address = cluster.start(setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
+                return runLoads(task(setup.servers(), parts, address, cluster.pids()), directory);
+            }
+        });
+    }
+
+    private TopicTask task(int brokers, List<TopicPart> parts, String address, List<Long> pids) {
+        Map<String, String> settings = Peer.KAFKA.clientSettings(plan, Map.of());
+        // The client chooses these for each load.
+        settings.remove("batch.size");
+        settings.remove("linger.ms");
+        settings.putAll(setup.clientSettings());
+        return new TopicTask(
+                brokers,
+                parts,
+                new PeerTask(
+                        address,
+                        pids,
+                        workload.logNoun(),
+                        plan,
+                        workload.replication(),
+                        workload.verifiedBytes(),
+                        settings,
+                        workload.steady()));
+    }
+
+    private Map<String, Object> runLoads(TopicTask task, Path directory) throws IOException {
+        try (Children clients = new Children()) {
+            workspace.onAbort(clients::kill);
+            PeerResult result = PeerResult.parse(
+                    PeerRun.of(release, "KafkaLoads", directory).runProgram(task.arguments(), clients));
+            if (result.problem() != null) {
+                throw new VerificationException(result.problem());
+            }
+            for (TopicFigure figure : TopicFigure.values()) {
+                if (result.figures().get(figure + ".compilerShare") instanceof Number share) {
+                    Comparison.warnIfCold("'" + figure.label() + "'", share.doubleValue());
+                }
+            }
+            return result.figures();
+        }
+    }
+
+    private Map<String, Object> runGrpcLoads(
+            List<TopicFigure.Load> loads, LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory)
+            throws IOException {
+        Map<String, Object> figures = new LinkedHashMap<>();
+        for (TopicFigure.Load load : loads) {
+            List<String> arguments = new ArrayList<>(List.of("bench", "write", "-o", "json", "--proxy-only"));
+            arguments.add(workload.steady() ? "--steady" : "--keep");
+            cluster.pidsWithProxies().forEach(pid -> arguments.add("--server-pids=" + pid));
             arguments.addAll(List.of("--metadata", cluster.uri(), "--target", "stream", "--proxy", proxy.grpc()));
             arguments.addAll(
                     List.of("--size", load.recordBytes() + "B", "--streams", Integer.toString(load.partitions())));
@@ -115,11 +182,11 @@ public final class TopicComparison {
             arguments.addAll(List.of("--duration", plan.duration().toMillis() + "ms"));
             try (Children clients = new Children()) {
                 workspace.onAbort(clients::kill);
-                // The first result is that of the direct client, and the second that of the proxy.
-                List<String> results = ComparisonRunner.runBench(setup, arguments, clients, directory);
-                long rate = ComparisonRunner.count(
-                        ComparisonRunner.figures(results.get(results.size() - 1)), "entriesPerS");
-                figures.put(load.rate(), (double) rate);
+                Map<String, Object> result =
+                        ComparisonRunner.figures(ComparisonRunner.runBench(setup, arguments, clients, directory)
+                                .get(0));
+                Comparison.warnIfCold("'" + load.rate().label() + "'", Comparison.compilerShare(result));
+                figures.put(load.rate().name(), ComparisonRunner.count(result, "entriesPerS"));
             }
         }
         return figures;

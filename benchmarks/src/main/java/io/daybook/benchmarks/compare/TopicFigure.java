@@ -1,5 +1,7 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.benchmarks.peer.TopicPart;
+
 /** The figures that Kafka's client measures on both Kafka and Daybook, each with Daybook's target. */
 public enum TopicFigure {
     SMALL_RATE("100 B, 1 partition", "records/s", 1),
@@ -14,9 +16,16 @@ public enum TopicFigure {
     SINGLE_P99("one record at a time: p99"),
     DELIVERY_P50("from send to poll: p50"),
     DELIVERY_P99("from send to poll: p99"),
-    CATCH_UP("catching up", "MB/s", 0.7),
+    CATCH_UP("catching up", "MB/s", 1),
     COMMIT_P50("commitSync: p50"),
-    COMMIT_RATE("commits, 64 in flight", "commits/s", 1);
+    COMMIT_RATE("commits, 64 in flight", "commits/s", 1),
+    JSON_RATE("JSON with LZ4, 16 partitions", "records/s", 1.8),
+    JSON_P99("JSON with LZ4, 16 partitions: p99"),
+    REPLAY_RATE("replay of JSON", "records/s", 1),
+    REPLAY_CPU("replay of JSON: server CPU per record", "ns", 2),
+    REPLAY_BYTES("replay of JSON: bytes sent per record", "B", 1.1),
+    FOLLOWERS_RATE("100 followers", "deliveries/s", 1),
+    FOLLOWERS_P99("100 followers: p99");
 
     /** The loads of a producer that keeps a fixed number of records in flight. */
     public enum Load {
@@ -43,6 +52,10 @@ public enum TopicFigure {
 
         public int partitions() {
             return partitions;
+        }
+
+        public TopicPart part() {
+            return recordBytes == SMALL_RECORDS.recordBytes ? TopicPart.SMALL : TopicPart.LARGE;
         }
 
         public TopicFigure rate() {
@@ -85,6 +98,6 @@ public enum TopicFigure {
     }
 
     public boolean higherIsBetter() {
-        return !unit.equals(LATENCY_UNIT);
+        return unit.endsWith("/s");
     }
 }

@@ -13,7 +13,8 @@ public final class TopicReport {
     /** The name of the reference that is Daybook's own client, through the same proxy. */
     static final String GRPC = "daybook-grpc";
 
-    private static final double GRPC_TARGET = 0.6;
+    // Daybook's own client should be 1.2 times as fast as the Kafka port.
+    private static final double GRPC_TARGET = 0.83;
 
     private record Pair(double ours, double theirs) {
         double ratio() {
@@ -51,6 +52,7 @@ public final class TopicReport {
 
     private static Row row(String against, TopicFigure figure, List<Pair> runs) {
         double target = against.equals(GRPC) ? GRPC_TARGET : figure.target();
+        boolean atLeast = figure.higherIsBetter() && !against.equals(GRPC);
         double[] ratios = sorted(runs, Pair::ratio);
         double ratio = median(ratios);
         return new Row(
@@ -62,8 +64,8 @@ public final class TopicReport {
                 round(ratio),
                 round(ratios[0]),
                 round(ratios[ratios.length - 1]),
-                (figure.higherIsBetter() ? "at least " : "at most ") + target,
-                figure.higherIsBetter() ? ratio >= target : ratio <= target);
+                (atLeast ? "at least " : "at most ") + target,
+                atLeast ? ratio >= target : ratio <= target);
     }
 
     private static double[] sorted(List<Pair> runs, ToDoubleFunction<Pair> value) {

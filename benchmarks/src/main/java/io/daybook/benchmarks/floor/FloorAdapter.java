@@ -33,6 +33,11 @@ public final class FloorAdapter extends PeerTarget {
     }
 
     @Override
+    public boolean hasRetention() {
+        return true;
+    }
+
+    @Override
     public CompletableFuture<LoadLog> create() {
         return CompletableFuture.completedFuture(new FloorLog(Integer.toString(nextLog.getAndIncrement()), writer));
     }

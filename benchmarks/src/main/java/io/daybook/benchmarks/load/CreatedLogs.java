@@ -39,6 +39,11 @@ final class CreatedLogs {
         return tracked;
     }
 
+    /** Deletes one log. If that fails, {@link #remove} tries again. */
+    CompletableFuture<@Nullable Void> delete(String id) {
+        return target.delete(id).thenRun(() -> ids.remove(id));
+    }
+
     /** Returns the number of logs, including creations still in flight. */
     int count() {
         // Prune before reading ids: a creation adds its id before it completes, so no log is missed.

@@ -95,9 +95,13 @@ public final class LoadRun {
     /** Completes a result row with the number of acknowledged records and the outcome of the verification. */
     LoadResult result(
             Map<String, Object> row, Map<String, Histogram> curves, List<TrackedLog> logs, Verification verification) {
-        row.put(
-                "acknowledged",
-                logs.stream().mapToLong(TrackedLog::acknowledged).sum());
+        return result(
+                row, curves, logs.stream().mapToLong(TrackedLog::acknowledged).sum(), verification);
+    }
+
+    LoadResult result(
+            Map<String, Object> row, Map<String, Histogram> curves, long acknowledged, Verification verification) {
+        row.put("acknowledged", acknowledged);
         row.put("verified", verification.verified());
         row.put("problems", verification.problems());
         return new LoadResult(row, curves, verification.verified(), verification.summary());
@@ -155,6 +159,15 @@ public final class LoadRun {
                 logs,
                 CALL_PARALLELISM,
                 log -> log.log().close());
+    }
+
+    void delete(List<TrackedLog> logs) {
+        forEach(
+                "removing",
+                target.logNoun() + "s",
+                logs,
+                CALL_PARALLELISM,
+                log -> createdLogs.delete(log.log().id()));
     }
 
     /** Reads closed logs and verifies their records. */

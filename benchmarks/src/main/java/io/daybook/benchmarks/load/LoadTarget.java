@@ -17,6 +17,11 @@ public interface LoadTarget extends AutoCloseable {
     /** Returns the plural noun for the appended items in reports: "entries" or "records". */
     String recordsNoun();
 
+    /** Returns whether the target discards old records by itself during a {@link SteadyWriteLoad}. */
+    default boolean hasRetention() {
+        return false;
+    }
+
     /** Creates a new, empty log. */
     CompletableFuture<LoadLog> create();
 

@@ -61,6 +61,7 @@ public final class LocalCluster implements Servers {
     // The bookies' ports. Empty until the bookies have started.
     private volatile List<Integer> ports = List.of();
     private volatile List<MemberPorts> members = List.of();
+    private volatile List<String> bookieSettings = List.of();
 
     /**
      * Creates a cluster with the default memory limits, without starting it.
@@ -82,6 +83,11 @@ public final class LocalCluster implements Servers {
         this.mainClass = mainClass;
         this.bookies = bookies;
         this.memoryLimits = List.copyOf(limits);
+    }
+
+    /** Sets further settings, each of the form {@code key=value}, for the bookies that start afterwards. */
+    public void configureBookies(List<String> settings) {
+        bookieSettings = List.copyOf(settings);
     }
 
     /**
@@ -192,6 +198,7 @@ public final class LocalCluster implements Servers {
         List<Object> args = new ArrayList<>(List.of("bookie", "start", "--metadata", uri));
         args.addAll(List.of("--port", ports.isEmpty() ? 0 : ports.get(index)));
         args.addAll(List.of("--journal", home.resolve("journal"), "--data", home.resolve("data")));
+        bookieSettings.forEach(setting -> args.addAll(List.of("--set", setting)));
         return spawn(bookieProcesses, "bookie-" + index, options, args.toArray());
     }
 
@@ -283,6 +290,11 @@ public final class LocalCluster implements Servers {
         return Stream.of(zooKeeperProcess, bookieProcesses, proxyProcess)
                 .flatMap(group -> group.all().stream())
                 .toList();
+    }
+
+    /** Returns the process ids of the bookies and the proxies. */
+    public List<Long> pidsWithProxies() {
+        return Stream.concat(pids().stream(), proxyProcess.pids().stream()).toList();
     }
 
     /** Kills all servers and waits for them to exit. It is faster than {@link #close} if the data is not needed. */

@@ -5,6 +5,8 @@ import io.daybook.benchmarks.load.LoadResult;
 import io.daybook.benchmarks.load.LoadRun;
 import io.daybook.benchmarks.load.ProgressMonitor;
 import io.daybook.benchmarks.load.Servers;
+import io.daybook.benchmarks.load.SteadyWriteLoad;
+import io.daybook.benchmarks.load.Workload;
 import io.daybook.benchmarks.load.WriteLoad;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +49,9 @@ public final class PeerClient {
                 .newInstance(task);
         LoadRun run = new LoadRun(
                 target, Servers.of(task.serverPids()), task.plan(), ProgressMonitor.NONE, SystemClock.INSTANCE, SEED);
-        LoadResult result = new WriteLoad(task.verifiedBytes()).run(run);
+        Workload workload =
+                task.steady() ? new SteadyWriteLoad(task.verifiedBytes()) : new WriteLoad(task.verifiedBytes());
+        LoadResult result = workload.run(run);
         Files.write(resultFile, new PeerResult(result.figures(), result.problem()).lines());
     }
 }

@@ -18,7 +18,7 @@ public record PeerResult(
         Map<String, Object> figures, @Nullable String problem) {
     private static final String PROBLEM_KEY = "problem";
 
-    List<String> lines() {
+    public List<String> lines() {
         List<String> lines = new ArrayList<>();
         figures.forEach((key, value) -> lines.add(key + "=" + value));
         if (problem != null) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The base class of the adapters for other systems. They run only the write workload, on a temporary cluster, so they
- * do not tail, recover or delete logs. A subclass has a public constructor that takes the {@link PeerTask}.
+ * do not tail or recover logs. A subclass has a public constructor that takes the {@link PeerTask}.
  */
 public abstract class PeerTarget implements LoadTarget {
     private final String logNoun;
@@ -66,7 +66,7 @@ public abstract class PeerTarget implements LoadTarget {
     }
 
     @Override
-    public final CompletableFuture<@Nullable Void> delete(String id) {
+    public CompletableFuture<@Nullable Void> delete(String id) {
         throw notInWriteWorkload("delete");
     }
 

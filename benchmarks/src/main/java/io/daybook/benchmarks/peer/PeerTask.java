@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  * @param logNoun "ledger" or "stream"
  * @param verifiedBytes how much to read back afterwards, or 0 to read nothing
  * @param settings the configuration properties of the peer's client
+ * @param steady whether to measure in a steady state
  */
 public record PeerTask(
         String address,
@@ -27,11 +28,24 @@ public record PeerTask(
         LoadPlan plan,
         Replication replication,
         long verifiedBytes,
-        Map<String, String> settings) {
+        Map<String, String> settings,
+        boolean steady) {
 
     public PeerTask {
         serverPids = List.copyOf(serverPids);
         settings = Map.copyOf(settings);
+    }
+
+    /** Creates a task with a warm-up of fixed length. */
+    public PeerTask(
+            String address,
+            List<Long> serverPids,
+            String logNoun,
+            LoadPlan plan,
+            Replication replication,
+            long verifiedBytes,
+            Map<String, String> settings) {
+        this(address, serverPids, logNoun, plan, replication, verifiedBytes, settings, false);
     }
 
     /** Returns the arguments from which {@link #parse} restores this task. */
@@ -41,7 +55,7 @@ public record PeerTask(
         values.add(serverPids.stream().map(String::valueOf).collect(Collectors.joining(",")));
         values.add(logNoun);
         values.addAll(List.of(plan.size(), plan.window(), plan.rate(), plan.logs(), plan.volume()));
-        values.addAll(List.of(plan.warmup(), plan.duration(), replication, verifiedBytes));
+        values.addAll(List.of(plan.warmup(), plan.duration(), replication, verifiedBytes, steady));
         settings.forEach((key, value) -> values.addAll(List.of(key, value)));
         return values.stream().map(Object::toString).toList();
     }
@@ -62,10 +76,11 @@ public record PeerTask(
                 Duration.parse(values.next()));
         Replication replication = Replication.parse(values.next());
         long verifiedBytes = Long.parseLong(values.next());
+        boolean steady = Boolean.parseBoolean(values.next());
         Map<String, String> settings = new TreeMap<>();
         while (values.hasNext()) {
             settings.put(values.next(), values.next());
         }
-        return new PeerTask(address, pids, logNoun, plan, replication, verifiedBytes, settings);
+        return new PeerTask(address, pids, logNoun, plan, replication, verifiedBytes, settings, steady);
     }
 }

@@ -24,7 +24,7 @@ final class TopicReportTest {
     void comparesEachRatioWithItsOwnTarget() {
         add("kafka", TopicFigure.SMALL_RATE, 80, 100);
         add("kafka", TopicFigure.SMALL_P99, 80, 100);
-        add("kafka", TopicFigure.CATCH_UP, 80, 100);
+        add("kafka", TopicFigure.REPLAY_CPU, 180, 100);
         add(TopicReport.GRPC, TopicFigure.SMALL_RATE, 80, 100);
 
         assertThat(report.rows()).extracting(TopicReport.Row::met).containsExactly(false, true, true, true);

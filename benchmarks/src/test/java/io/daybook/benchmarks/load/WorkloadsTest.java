@@ -75,6 +75,23 @@ class WorkloadsTest {
     }
 
     @Test
+    void aSteadyWriteKeepsTwoGenerationsAndVerifiesThem() {
+        Workload steady = new SteadyWriteLoad(
+                Long.MAX_VALUE,
+                logs -> 10_000,
+                run -> new CompilerWarmup(() -> new Usage(0, null, null), run.clock(), nanos -> {}));
+        LoadRun run = run(2000, 2);
+        LoadResult result = steady.run(run);
+
+        assertThat(result.problem()).isNull();
+        assertThat(result.verified()).isPositive();
+        assertThat(run.remainingLogs()).isEqualTo(4).isEqualTo(target.created() - target.deleted());
+
+        target.tamper(records -> List.of());
+        assertThat(steady.run(run(2000, 2)).problem()).contains("were acknowledged");
+    }
+
+    @Test
     void pacedWriteKeepsRateAndReportsLatencies() {
         LoadResult result = new WriteLoad().run(run(2000, 2));
 

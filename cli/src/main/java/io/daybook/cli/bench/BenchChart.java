@@ -119,7 +119,10 @@ final class BenchChart implements Callable<Integer> {
             String name =
                     peer.path("name").asText() + " " + peer.path("version").asText();
             // The name alone would hide that this peer promises less than the others.
-            String note = peer.path("name").asText().equals(Peer.KAFKA.toString()) ? ", no fsync" : "";
+            String note = List.of(Peer.KAFKA.toString(), Peer.KAFKA_TUNED.toString())
+                            .contains(peer.path("name").asText())
+                    ? ", no fsync"
+                    : "";
             systems.add(bars(name.strip() + note, peer, "peer"));
         }
         String title = String.format(

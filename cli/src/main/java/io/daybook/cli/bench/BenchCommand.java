@@ -5,6 +5,7 @@ import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.MixedLoad;
 import io.daybook.benchmarks.load.ReadLoad;
 import io.daybook.benchmarks.load.RecoveryLoad;
+import io.daybook.benchmarks.load.SteadyWriteLoad;
 import io.daybook.benchmarks.load.TailLoad;
 import io.daybook.benchmarks.load.Workload;
 import io.daybook.benchmarks.load.WriteLoad;
@@ -87,6 +88,12 @@ public final class BenchCommand extends CommandGroup {
         @Mixin
         private final VerifyOption verify = new VerifyOption();
 
+        @Option(
+                names = "--steady",
+                description =
+                        "extend the warm-up until the JIT compilers are quiet, and delete old data during the run, even with --keep")
+        private boolean steady;
+
         @Override
         LoadPlan plan() {
             return timedPlan(pace.window, pace.rate, Long.MAX_VALUE);
@@ -94,7 +101,7 @@ public final class BenchCommand extends CommandGroup {
 
         @Override
         Workload workload() {
-            return new WriteLoad(verify.bytes());
+            return steady ? new SteadyWriteLoad(verify.bytes()) : new WriteLoad(verify.bytes());
         }
     }
 

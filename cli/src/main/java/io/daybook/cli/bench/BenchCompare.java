@@ -9,6 +9,8 @@ import io.daybook.benchmarks.compare.ComparisonCase;
 import io.daybook.benchmarks.compare.ComparisonReport;
 import io.daybook.benchmarks.compare.ComparisonReport.Pairs;
 import io.daybook.benchmarks.compare.ComparisonRunner;
+import io.daybook.benchmarks.compare.ComparisonSeries;
+import io.daybook.benchmarks.compare.ComparisonSeries.SystemRun;
 import io.daybook.benchmarks.compare.ComparisonSetup;
 import io.daybook.benchmarks.compare.ComparisonWorkspace;
 import io.daybook.benchmarks.compare.DataDisk;
@@ -20,6 +22,7 @@ import io.daybook.benchmarks.compare.TopicReport;
 import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.VerificationException;
+import io.daybook.benchmarks.peer.TopicPart;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.JsonOutput;
@@ -32,6 +35,9 @@ import io.daybook.cli.support.ShutdownSignal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -56,14 +62,13 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "",
-            "Examples: daybook bench compare --with bookkeeper-tuned,floor --warmup 30s",
+            "Examples: daybook bench compare --with bookkeeper-tuned,floor --steady --resume ledger.jsonl",
             "          daybook bench compare --target stream --with kafka,kafka-fsync",
             "          daybook bench compare --with kafka",
             "          daybook bench compare --rate half"
         })
 final class BenchCompare implements Callable<Integer> {
     private static final int DEFAULT_WINDOW = 1000;
-    private static final double WARM_COMPILER_SHARE_MAX = 0.1;
 
     @Mixin
     private final OutputOptions output = new OutputOptions();
@@ -104,12 +109,15 @@ final class BenchCompare implements Callable<Integer> {
             description = "number of ledgers or streams (default: ${DEFAULT-VALUE})")
     private int ledgers = 1;
 
+    @Mixin
+    private final SeriesOptions rounds = new SeriesOptions();
+
     @Option(
-            names = "--reps",
-            paramLabel = "N",
-            defaultValue = "3",
-            description = "number of runs on each system (default: ${DEFAULT-VALUE})")
-    private int reps = 3;
+            names = "--only",
+            paramLabel = "LOAD,…",
+            split = ",",
+            description = "with Kafka's client, run only these loads: ${COMPLETION-CANDIDATES}")
+    private List<TopicPart> only = List.of();
 
     /** The append rate, which applies to all systems. */
     static final class Pace {
@@ -137,6 +145,8 @@ final class BenchCompare implements Callable<Integer> {
                     : compareAppends();
         } catch (ComparisonAborted aborted) {
             throw failure(aborted);
+        } catch (VerificationException mismatch) {
+            throw new CommandFailure(ExitCode.PROBLEMS, "the verification failed: " + mismatch.getMessage(), mismatch);
         }
     }
 
@@ -151,6 +161,11 @@ final class BenchCompare implements Callable<Integer> {
     }
 
     private int compareAppends() throws IOException {
+        if (!only.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--only selects loads of Kafka's client; use it with only kafka or kafka-fsync as peers, and without --target");
+        }
         ComparisonCase workload = workload();
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
@@ -163,26 +178,54 @@ final class BenchCompare implements Callable<Integer> {
             ComparisonWorkspace workspace = new ComparisonWorkspace(data, shutdown::received);
             ComparisonRunner runner = new ComparisonRunner(workload, setup(workload), workspace);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
+            ComparisonSeries series = rounds.open(workspace, describe(workload, peers, releases.values()));
             bandwidth = workspace.run(directory -> DataDisk.measureBandwidth(directory, SystemClock.INSTANCE));
-            workspace.requireSpace(DataDisk.spaceNeeded(
-                    workload.plan(), workload.replication().writeQuorum(), bandwidth, workload.halfRate()));
-            for (int rep = 1; rep <= reps; rep++) {
-                Map<String, Object> ours = run(workload, "daybook", rep, runner::runDaybook);
-                for (Pairs pairs : results) {
-                    Peer peer = pairs.peer();
-                    pairs.comparison()
-                            .add(
-                                    ours,
-                                    run(workload, peer.toString(), rep, () -> runner.runPeer(peer, pairs.release())));
-                }
-            }
+            int replicas = workload.replication().writeQuorum();
+            workspace.requireSpace(
+                    workload.steady()
+                            ? DataDisk.steadySpaceNeeded(ledgers, replicas)
+                            : DataDisk.spaceNeeded(workload.plan(), replicas, bandwidth, workload.halfRate()));
+
+            Map<String, SystemRun> systems = new LinkedHashMap<>();
+            systems.put(ComparisonSeries.DAYBOOK, rep -> runner.runDaybook());
+            results.forEach(pairs ->
+                    systems.put(pairs.peer().toString(), rep -> runner.runPeer(pairs.peer(), pairs.release())));
+            systems.replaceAll((name, system) -> rep -> run(workload, name, rep, system));
+            series.run(systems, round -> addRound(round, results));
         }
         Map<String, String> environment = Environment.of(data);
         environment.putAll(BenchProvenance.program());
         String command = BenchProvenance.commandLine(
                 spec.root().commandLine().getParseResult().originalArgs());
-        print(new ComparisonReport(workload, reps, environment, Math.round(bandwidth / 1e6), command, results));
+        print(new ComparisonReport(
+                workload, rounds.reps(), environment, Math.round(bandwidth / 1e6), command, results));
         return ExitCode.OK;
+    }
+
+    private void addRound(Map<String, Map<String, Object>> round, List<Pairs> results) {
+        if (output.json()) {
+            round.values().forEach(JsonOutput::print);
+        }
+        Map<String, Object> ours = Objects.requireNonNull(round.get(ComparisonSeries.DAYBOOK));
+        for (Pairs pairs : results) {
+            pairs.comparison()
+                    .add(ours, Objects.requireNonNull(round.get(pairs.peer().toString())));
+        }
+    }
+
+    /** Returns what saved rounds must have in common with this comparison. Settings are hashed, because they can be secret. */
+    private String describe(ComparisonCase workload, List<?> selection, Collection<StockRelease> releases) {
+        Map<String, String> machine = Environment.of(dataDirectory());
+        return List.of(
+                        BenchProvenance.program(),
+                        machine.get("cores") + " cores of " + machine.get("processor"),
+                        Runtime.version(),
+                        workload,
+                        selection,
+                        releases.stream().map(StockRelease::version).toList(),
+                        dataDirectory().toAbsolutePath(),
+                        Objects.hash(client.arguments(), peerOptions.serverSettings(), peerOptions.clientSettings()))
+                .toString();
     }
 
     private int compareTopics(ParseResult given) throws IOException {
@@ -203,7 +246,11 @@ final class BenchCompare implements Callable<Integer> {
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
             ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown::received);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            TopicReport report = new TopicComparison(workload, release, setup(workload), workspace).run(peers, reps);
+            List<TopicPart> parts = List.copyOf(only.isEmpty() ? EnumSet.allOf(TopicPart.class) : EnumSet.copyOf(only));
+            ComparisonSeries series =
+                    rounds.open(workspace, describe(workload, List.of(peers, parts), List.of(release)));
+            TopicReport report =
+                    new TopicComparison(workload, release, setup(workload), workspace).run(peers, parts, series);
             output.print(new Table<>(TopicReport.Row.class, report.rows()));
         }
         return ExitCode.OK;
@@ -245,46 +292,31 @@ final class BenchCompare implements Callable<Integer> {
         return Objects.requireNonNullElse(load.data(), Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    /** One run of one system, which returns its figures by key. */
-    private interface SystemRun {
-        Map<String, Object> run() throws IOException;
-    }
-
     private Map<String, Object> run(ComparisonCase workload, String system, int rep, SystemRun run) throws IOException {
         System.err.printf(
                 "run %d of %d on %s: starting a cluster, then %s of warm-up and %s of measurement%s …%n",
                 rep,
-                reps,
+                rounds.reps(),
                 system,
-                Durations.format(workload.plan().warmup()),
+                (workload.steady() ? "at least " : "")
+                        + Durations.format(workload.plan().warmup()),
                 Durations.format(workload.plan().duration()),
                 workload.halfRate() ? " at each of two rates" : "");
         Map<String, Object> figures;
         try {
-            figures = run.run();
+            figures = run.run(rep);
         } catch (VerificationException mismatch) {
             throw new CommandFailure(
                     ExitCode.PROBLEMS,
                     "the verification of %s failed: %s".formatted(system, mismatch.getMessage()),
                     mismatch);
         }
-        double compilerShare = Comparison.compilerShare(figures);
-        if (compilerShare > WARM_COMPILER_SHARE_MAX) {
-            System.err.printf(
-                    "  %s was still warming up: JIT compilers took %d%% of its CPU time; use a longer --warmup%n",
-                    system, Math.round(compilerShare * 100));
-        }
-        figures.put("rep", rep);
-        if (output.json()) {
-            JsonOutput.print(figures);
-        }
+        Comparison.warnIfCold(system, Comparison.compilerShare(figures));
         return figures;
     }
 
     private ComparisonCase workload() {
-        if (reps < 1 || reps > 100) {
-            throw new CommandFailure(ExitCode.USAGE, "--reps %d is out of range; use 1 to 100".formatted(reps));
-        }
+        rounds.check();
         DataSize size = load.size();
         if (size.bytes() > 1 << 20) {
             throw new CommandFailure(
@@ -306,7 +338,13 @@ final class BenchCompare implements Callable<Integer> {
             LoadPlan plan = new LoadPlan(
                     (int) size.bytes(), (int) window, rate, ledgers, Long.MAX_VALUE, times.warmup(), times.duration());
             return new ComparisonCase(
-                    target.noun(), plan, load.replication(), isHalfRate(), (int) windowMax, verify.bytes());
+                    target.noun(),
+                    plan,
+                    load.replication(),
+                    isHalfRate(),
+                    (int) windowMax,
+                    verify.bytes(),
+                    rounds.steady());
         } catch (IllegalArgumentException invalid) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
         }

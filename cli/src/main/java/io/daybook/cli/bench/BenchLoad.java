@@ -122,6 +122,9 @@ abstract class BenchLoad implements Callable<Integer> {
                     "repeat the benchmark through this proxy of the cluster, for comparison; requires --target stream")
     private @Nullable String proxy;
 
+    @Option(names = "--proxy-only", description = "with --proxy, omit the run that does not use the proxy")
+    private boolean proxyOnly;
+
     @Option(
             names = "--html",
             paramLabel = "FILE",
@@ -217,11 +220,10 @@ abstract class BenchLoad implements Callable<Integer> {
         long volume = plan.volume() == Long.MAX_VALUE ? 0 : plan.volume();
         try (BenchCluster cluster = BenchCluster.open(uri, serverPids, load.data(), load.replication(), volume);
                 BenchProgress progress = new BenchProgress(shutdown)) {
-            BenchReport report = run(plan, cluster, settings.client(), progress, null);
-            if (proxy != null) {
-                print(report);
-                report = run(plan, cluster, settings.client(), progress, proxy);
+            if (proxy != null && !proxyOnly) {
+                print(run(plan, cluster, settings.client(), progress, null));
             }
+            BenchReport report = run(plan, cluster, settings.client(), progress, proxy);
             // Remove the progress bar before the result is printed.
             progress.close();
             print(report);
@@ -264,6 +266,9 @@ abstract class BenchLoad implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "--proxy applies only to streams of an existing cluster; add --target stream, and omit --local and --data");
+        }
+        if (proxyOnly && proxy == null) {
+            throw new CommandFailure(ExitCode.USAGE, "--proxy-only needs the address of a proxy; add --proxy");
         }
         if (numbered && target == Target.LEDGER) {
             throw new CommandFailure(ExitCode.USAGE, "--numbered applies only to streams; add --target stream");

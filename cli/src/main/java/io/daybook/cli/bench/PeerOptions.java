@@ -26,7 +26,7 @@ final class PeerOptions {
             paramLabel = "PEER,…",
             split = ",",
             description =
-                    "the systems to compare with. For ledgers: bookkeeper (default), bookkeeper-tuned, floor. For streams: distributedlog (default), distributedlog-tuned, kafka, kafka-fsync, floor")
+                    "the systems to compare with. For ledgers: bookkeeper (default), bookkeeper-tuned, floor. For streams: distributedlog (default), distributedlog-tuned, kafka, kafka-tuned, kafka-fsync, floor")
     private List<String> names = List.of();
 
     @Option(

@@ -18,7 +18,7 @@ final class VerifyOption {
             names = "--verify-last",
             paramLabel = "SIZE",
             description =
-                    "read back only this amount of data, from the ends of all ledgers or streams together (default: all data)")
+                    "read back only this amount of data, from the ends of all ledgers or streams together (default: all data that has not been deleted)")
     private void setLast(DataSize size) {
         if (size.bytes() == 0) {
             throw new ParameterException(spec.commandLine(), "--verify-last 0B verifies nothing; use a size above 0");
