@@ -50,6 +50,8 @@ final class KafkaDifferentialTest {
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
+    private boolean kafkaBatches;
+
     @Test
     void theManualListsEveryExemption() throws IOException {
         String manual = Files.readString(Path.of("../docs/kafka.md"));
@@ -68,7 +70,7 @@ final class KafkaDifferentialTest {
         withBrokers((kafka, proxy) -> {
             EdgeCases.compare(first - 1, kafka, proxy.kafkaAddress());
             compareSeeds(first, kafka, proxy);
-            proxy.enableKafkaBatches();
+            enableKafkaBatches(proxy);
             compareSeeds(first + FIXED_SEEDS / 2, kafka, proxy);
         });
     }
@@ -83,11 +85,18 @@ final class KafkaDifferentialTest {
             long start = System.nanoTime();
             Soak.repeat("KafkaDifferentialTest", duration, seed -> {
                 if (System.nanoTime() - start > duration.toNanos() / 2) {
-                    proxy.enableKafkaBatches();
+                    enableKafkaBatches(proxy);
                 }
                 compare(seed, kafka, proxy);
             });
         });
+    }
+
+    private void enableKafkaBatches(KafkaProxyProcess proxy) throws IOException, InterruptedException {
+        if (!kafkaBatches) {
+            proxy.enableKafkaBatches();
+            kafkaBatches = true;
+        }
     }
 
     private void compareSeeds(long first, String kafka, KafkaProxyProcess proxy) {
@@ -101,8 +110,11 @@ final class KafkaDifferentialTest {
             dumpThreads(proxy.process().process().pid(), "proxy-" + seed, failure);
             dumpThreads(ProcessHandle.current().pid(), "bookies-" + seed, failure);
             System.out.printf(
-                    "Seed %s failed. Logs and thread dumps are in %s. The proxy logged:%n%s",
-                    seed, directory, Files.readString(directory.resolve("proxy.log")));
+                    "Seed %s failed; the fixed seeds repeat it with -Ddaybook.seed=%s. Logs and thread dumps are in %s. The proxy logged:%n%s",
+                    seed,
+                    kafkaBatches ? seed - FIXED_SEEDS / 2 : seed,
+                    directory,
+                    Files.readString(directory.resolve("proxy.log")));
             throw failure;
         }
     }

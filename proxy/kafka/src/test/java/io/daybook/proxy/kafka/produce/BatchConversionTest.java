@@ -132,6 +132,7 @@ class BatchConversionTest {
         assertThat(isKept(batch(type, large, large, large, large))).isTrue();
         assertThat(isKept(batch(type, large, large, large, large, large))).isFalse();
         assertThat(isKept(batch(type, large, RECORDS[2]))).isFalse();
+        assertThat(convert(batch(type, large)).records().parts()).noneMatch(EncodedRecords::hasKafkaBody);
         assertThat(isKept(batch(type, new SimpleRecord(7, null, noise)))).isFalse();
         assertThat(isKept(batch(type, new SimpleRecord(7, null, new byte[1_000]))))
                 .isFalse();
