@@ -39,6 +39,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private final SharedRequest<List<Long>> surveys;
     private final SharedRequest<Boolean> flushes;
     private final PeriodicTask retries;
+    private final DeferredCheck deferred;
     private final AtomicLong gaps = new AtomicLong();
     private volatile long gapsAtFlush;
     // When the latest successful check started.
@@ -54,6 +55,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
         this.confirmedNanos = loop.clock().nanos();
         this.surveys = new SharedRequest<>(this::survey, loop);
         this.flushes = new SharedRequest<>(this::flush, loop);
+        this.deferred = new DeferredCheck(this::check, loop);
         this.retries = new PeriodicTask(loop, "the check for new owners", RETRY_INTERVAL, this::onInterval);
         retries.start(RETRY_INTERVAL);
     }
@@ -71,6 +73,10 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     /** Finds out quickly whether all writers that have stored a record are confirmed to be reported. Never fails. */
     CompletableFuture<Boolean> check() {
         return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
+    }
+
+    DeferredCheck deferred() {
+        return deferred;
     }
 
     /** Returns whether the last check needed the metadata store, and got no response in time. */

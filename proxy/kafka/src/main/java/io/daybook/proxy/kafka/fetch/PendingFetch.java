@@ -109,6 +109,10 @@ final class PendingFetch {
             return reader != null && offset < reader.tail();
         }
 
+        boolean isCaughtUp() {
+            return reader != null && offset == reader.tail() && error() == Errors.NONE;
+        }
+
         /** Returns the size of the records that could be sent now. */
         long availableBytes() {
             return reader == null || reader.confirmationWaitNanos(WatermarkCheck.TIMEOUT_NANOS) > 0
@@ -132,6 +136,8 @@ final class PendingFetch {
     private final List<Slot> ranked;
     private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
     private final CompletableFuture<Boolean> ownersConfirmed;
+    // Whether that check waits for other fetches, because this one has nothing to send yet.
+    private boolean checkDeferred;
     private @Nullable ScheduledFuture<?> timer;
     private long timerNanos;
 
@@ -153,7 +159,9 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
-        this.ownersConfirmed = components.owners().check();
+        OwnerCheck owners = components.owners();
+        this.checkDeferred = owners.deferred().suits(message);
+        this.ownersConfirmed = checkDeferred ? owners.deferred().next() : owners.check();
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
@@ -185,16 +193,16 @@ final class PendingFetch {
     }
 
     void start() {
+        components.owners().deferred().addFetches(1);
         step(() -> {
             Map<FetchTarget.TopicKey, CompletableFuture<Topic>> lookups = new HashMap<>();
             for (Slot slot : ranked) {
                 findReader(slot, lookups.computeIfAbsent(slot.target.topic(), this::lookUp));
             }
-            if (ownersConfirmed.isDone()) {
-                check();
-            } else {
+            if (!ownersConfirmed.isDone()) {
                 ownersConfirmed.whenComplete((confirmed, failure) -> executor.execute(() -> step(this::check)));
             }
+            check();
         });
     }
 
@@ -301,6 +309,10 @@ final class PendingFetch {
 
     private void check() {
         if (!ownersConfirmed.isDone()) {
+            if (checkDeferred && !ranked.stream().allMatch(Slot::isCaughtUp)) {
+                checkDeferred = false;
+                components.owners().deferred().expedite();
+            }
             return;
         }
         long bytes = 0;
@@ -506,6 +518,9 @@ final class PendingFetch {
     }
 
     private void stop() {
+        if (!finished) {
+            components.owners().deferred().addFetches(-1);
+        }
         finished = true;
         if (timer != null) {
             timer.cancel(false);
