@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadAhead {
     private static final int QUARTERS = 4;
+    // Up to this size, a larger fetch costs noticeably less per byte.
+    private static final long EFFICIENT_FETCH_BYTES = 1 << 20;
 
     // A slow read is also sent to the other replicas, and each of them responds.
     private static final int RESPONSES_PER_FETCH = 3;
@@ -48,6 +50,8 @@ final class ReadAhead {
 
     // The size of the last fetched batch, as an estimate for the next.
     private long lastBatchBytes;
+    // The total size of the batches that were fetched since the last discard.
+    private long fetchedBytes;
 
     // Whether fetching waits for memory, or for a read.
     private boolean paused;
@@ -160,7 +164,7 @@ final class ReadAhead {
             return;
         }
         long allowance = account.allowance();
-        // Fetch a quarter at a time. One fetch is then in flight while earlier ones are consumed, and no fetch is tiny.
+        // Fetch once a quarter is free, so that fetching overlaps with consuming, and no fetch is tiny.
         long fetchBytes = Math.max(1, Math.min(config.readAheadSize().bytes(), allowance / 2) / QUARTERS);
         int fetchEntries = Math.max(1, config.readAheadEntries() / QUARTERS);
         boolean hasSpace = config.readAheadSize().bytes() - bufferedBytes >= fetchBytes
@@ -172,6 +176,9 @@ final class ReadAhead {
         paused = !needed && heldBytes() + Math.max(fetchBytes, lastBatchBytes) > allowance;
         if (paused) {
             return;
+        }
+        if (!from.isAtTail()) {
+            fetchBytes = Math.max(fetchBytes, catchUpFetchBytes(allowance));
         }
         fetching = true;
         reservedBytes = from.isAtTail() ? 0 : RESPONSES_PER_FETCH * fetchBytes;
@@ -201,6 +208,7 @@ final class ReadAhead {
                 }
                 batches.add(new Fetched(batch, from, entry));
                 lastBatchBytes = batch.size();
+                fetchedBytes += batch.size();
                 addBufferedBytes(batch.size());
                 position = batch.header().endOffset();
             }
@@ -224,6 +232,13 @@ final class ReadAhead {
                 fill();
             }
         });
+    }
+
+    /** Returns the size of a fetch that fills a small buffer at once, or 0 until the reader has proved to read far. */
+    private long catchUpFetchBytes(long allowance) {
+        long size = config.readAheadSize().bytes();
+        long affordable = Math.min(EFFICIENT_FETCH_BYTES, (allowance - heldBytes()) / 2 / QUARTERS);
+        return fetchedBytes < 2 * size ? 0 : Math.min(size - bufferedBytes, affordable);
     }
 
     @Nullable
@@ -294,6 +309,7 @@ final class ReadAhead {
         releaseBatches();
         position = from;
         discards++;
+        fetchedBytes = 0;
         if (first != null && inCursor) {
             first.cursor().rewind(first.entry(), from);
             fill();
