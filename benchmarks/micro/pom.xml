@@ -36,6 +36,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-proxy-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-benchmarks</artifactId>
     </dependency>
     <dependency>

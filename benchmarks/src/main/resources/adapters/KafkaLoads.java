@@ -16,9 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,90 +26,45 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
-import org.HdrHistogram.Histogram;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.Metric;
-import org.apache.kafka.common.MetricName;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 /**
  * Measures each {@link TopicFigure} with Kafka's Java client, against Kafka or against a proxy's Kafka port. The
  * arguments are the result file and those of a {@link TopicTask}.
  */
 public final class KafkaLoads {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int COMMITS_IN_FLIGHT = 64;
-    private static final int PRODUCER_BATCH_BYTES = 1 << 20;
     private static final int JSON_PARTITIONS = 16;
     // Compression needs large batches.
     private static final int JSON_WINDOW_FACTOR = 16;
     private static final int BACKLOG_WINDOW = 16_000;
     private static final int REPLAY_RECORDS = 4_000_000;
     private static final int CATCH_UP_RECORDS = 500_000;
-    private static final int VERIFIED_RECORDS = 10_000;
     private static final int FOLLOWERS = 100;
     private static final int FOLLOWED_RECORDS = 100;
 
     private final TopicTask task;
     private final PeerTask client;
-    private final Map<String, Object> connection;
     private final Admin admin;
     private final CompilerWarmup bursts;
     private final Map<String, Object> figures = new TreeMap<>();
     private int topics;
 
-    /** The work of a load in one period. */
-    private static final class Sample {
-        final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(5), 3);
-        final Map<String, Object> usage = new HashMap<>();
-        final long startNanos = System.nanoTime();
-        final Duration planned;
-        long nanos;
-        long count;
-        long sentBytes;
-        long receivedBytes;
-
-        Sample(Duration planned) {
-            this.planned = planned;
-        }
-
-        boolean continues() {
-            return count == 0 || System.nanoTime() - startNanos < planned.toNanos();
-        }
-
-        double rate() {
-            return count * 1e9 / nanos;
-        }
-
-        double millis(double percentile) {
-            return latencies.getValueAtPercentile(percentile) / 1e6;
-        }
-    }
-
     /** Does some work, and counts it in the sample. It is repeated until the sample's time is over. */
     private interface Step {
-        void run(Sample sample) throws Exception;
+        void run(LoadSample sample) throws Exception;
     }
 
     private KafkaLoads(TopicTask task) {
         this.task = task;
         client = task.client();
-        connection = Map.of("bootstrap.servers", client.address());
-        admin = Admin.create(connection);
+        admin = Admin.create(Map.of("bootstrap.servers", client.address()));
         bursts = CompilerWarmup.of(client.serverPids(), SystemClock.INSTANCE, ProgressMonitor.NONE);
     }
 
@@ -143,10 +96,11 @@ public final class KafkaLoads {
 
     /** Waits for the brokers, which accept connections before they have registered with the controller. */
     private void awaitBrokers() throws Exception {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        long deadline = System.nanoTime() + LoadTopic.TIMEOUT.toNanos();
         while (admin.describeCluster().nodes().get().size() < task.brokers()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IOException("not all brokers registered within %d s".formatted(TIMEOUT.toSeconds()));
+                throw new IOException(
+                        "not all brokers registered within %d s".formatted(LoadTopic.TIMEOUT.toSeconds()));
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }
@@ -169,7 +123,7 @@ public final class KafkaLoads {
                         TopicFigure.JSON_RATE,
                         TopicFigure.JSON_P99);
             case REPLAY -> {
-                Sample replay = consume(jsonTopic(JSON_PARTITIONS), REPLAY_RECORDS, TopicFigure.REPLAY_RATE);
+                LoadSample replay = consume(jsonTopic(JSON_PARTITIONS), REPLAY_RECORDS, TopicFigure.REPLAY_RATE);
                 put(TopicFigure.REPLAY_RATE, replay.rate());
                 put(TopicFigure.REPLAY_BYTES, (double) replay.receivedBytes / replay.count);
                 if (replay.usage.get("serverCpuUser") instanceof Double user
@@ -178,7 +132,7 @@ public final class KafkaLoads {
                 }
             }
             case CATCH_UP -> {
-                Sample catchUp = consume(randomTopic(1, 1024), CATCH_UP_RECORDS, TopicFigure.CATCH_UP);
+                LoadSample catchUp = consume(randomTopic(1, 1024), CATCH_UP_RECORDS, TopicFigure.CATCH_UP);
                 put(TopicFigure.CATCH_UP, catchUp.rate() * 1024 / 1e6);
             }
             case FOLLOWERS -> follow();
@@ -190,7 +144,7 @@ public final class KafkaLoads {
     // ---- measuring
 
     /** Warms up with all variants of a load, measures each, and returns the fastest. */
-    private Sample measure(TopicFigure figure, Step... variants) throws Exception {
+    private LoadSample measure(TopicFigure figure, Step... variants) throws Exception {
         CompilerWarmup.Load<Exception> all = time -> {
             long bytes = 0;
             for (Step variant : variants) {
@@ -205,15 +159,16 @@ public final class KafkaLoads {
             all.run(warmup);
         }
 
-        List<Sample> samples = new ArrayList<>();
+        List<LoadSample> samples = new ArrayList<>();
         for (Step variant : variants) {
-            Sample sample = sample(variant, client.plan().duration());
+            LoadSample sample = sample(variant, client.plan().duration());
             samples.add(sample);
             if (client.steady()) {
                 bursts.rest(sample.sentBytes, sample.startNanos);
             }
         }
-        Sample best = samples.stream().max(Comparator.comparing(Sample::rate)).orElseThrow();
+        LoadSample best =
+                samples.stream().max(Comparator.comparing(LoadSample::rate)).orElseThrow();
         figures.put(figure + ".warmupSeconds", warmup.toSeconds());
         figures.put(
                 figure + ".variants",
@@ -222,9 +177,9 @@ public final class KafkaLoads {
         return best;
     }
 
-    private Sample sample(Step step, Duration time) throws Exception {
+    private LoadSample sample(Step step, Duration time) throws Exception {
         Usage before = usage();
-        Sample sample = new Sample(time);
+        LoadSample sample = new LoadSample(time);
         while (sample.continues()) {
             step.run(sample);
         }
@@ -253,11 +208,11 @@ public final class KafkaLoads {
 
     // ---- the loads
 
-    private void produce(Topic topic, int window, TopicFigure rate, TopicFigure p99) throws Exception {
+    private void produce(LoadTopic topic, int window, TopicFigure rate, TopicFigure p99) throws Exception {
         try (topic;
                 KafkaProducer<byte[], byte[]> prompt = topic.producer(0);
                 KafkaProducer<byte[], byte[]> lingering = topic.producer(5)) {
-            Sample best = measure(
+            LoadSample best = measure(
                     rate,
                     sample -> topic.sendWhile(prompt, window, sample, sample::continues),
                     sample -> topic.sendWhile(lingering, window, sample, sample::continues));
@@ -268,18 +223,18 @@ public final class KafkaLoads {
     }
 
     /** Writes a backlog, and reads all of it repeatedly. */
-    private Sample consume(Topic topic, int records, TopicFigure figure) throws Exception {
+    private LoadSample consume(LoadTopic topic, int records, TopicFigure figure) throws Exception {
         // After each pass, the consumer has a fetch outstanding at the end of the topic.
         try (topic;
-                Reader reader = new Reader(topic, Map.of("fetch.max.wait.ms", 10))) {
+                TopicVerifier reader = new TopicVerifier(topic, Map.of("fetch.max.wait.ms", 10))) {
             try (KafkaProducer<byte[], byte[]> producer = topic.producer(100)) {
-                topic.sendWhile(producer, BACKLOG_WINDOW, new Sample(Duration.ZERO), () -> topic.sent < records);
+                topic.sendWhile(producer, BACKLOG_WINDOW, new LoadSample(Duration.ZERO), () -> topic.sent < records);
             }
             return measure(figure, sample -> {
-                sample.receivedBytes -= total(reader.consumer.metrics(), "incoming-byte-total");
+                sample.receivedBytes -= LoadTopic.total(reader.consumer.metrics(), "incoming-byte-total");
                 reader.seek(0);
                 reader.readUpTo(records);
-                sample.receivedBytes += total(reader.consumer.metrics(), "incoming-byte-total");
+                sample.receivedBytes += LoadTopic.total(reader.consumer.metrics(), "incoming-byte-total");
                 sample.count += records;
             });
         }
@@ -288,12 +243,12 @@ public final class KafkaLoads {
     /** Sends a batch whenever all followers have received the previous one. */
     private void follow() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(FOLLOWERS);
-        try (Topic topic = jsonTopic(1);
+        try (LoadTopic topic = jsonTopic(1);
                 KafkaProducer<byte[], byte[]> producer = topic.producer(100)) {
-            List<Reader> readers = IntStream.range(0, FOLLOWERS)
-                    .mapToObj(index -> new Reader(topic, Map.of()))
+            List<TopicVerifier> readers = IntStream.range(0, FOLLOWERS)
+                    .mapToObj(index -> new TopicVerifier(topic, Map.of()))
                     .toList();
-            Sample batches = measure(TopicFigure.FOLLOWERS_RATE, timed(sample -> {
+            LoadSample batches = measure(TopicFigure.FOLLOWERS_RATE, timed(sample -> {
                 long end = topic.sent + FOLLOWED_RECORDS;
                 List<Future<?>> deliveries = new ArrayList<>();
                 readers.forEach(reader -> deliveries.add(threads.submit(() -> reader.readUpTo(end))));
@@ -326,17 +281,17 @@ public final class KafkaLoads {
     }
 
     private void sendSingleRecords() throws Exception {
-        try (Topic topic = randomTopic(1, 100);
+        try (LoadTopic topic = randomTopic(1, 100);
                 KafkaProducer<byte[], byte[]> producer = topic.producer(0);
-                Reader reader = new Reader(topic, Map.of())) {
-            Sample single = measure(
+                TopicVerifier reader = new TopicVerifier(topic, Map.of())) {
+            LoadSample single = measure(
                     TopicFigure.SINGLE_P50,
                     timed(sample -> producer.send(topic.nextRecord()).get()));
             put(TopicFigure.SINGLE_P50, single.millis(50));
             put(TopicFigure.SINGLE_P99, single.millis(99));
             reader.readUpTo(topic.sent);
 
-            Sample delivery = measure(TopicFigure.DELIVERY_P50, timed(sample -> {
+            LoadSample delivery = measure(TopicFigure.DELIVERY_P50, timed(sample -> {
                 producer.send(topic.nextRecord());
                 reader.readUpTo(topic.sent);
             }));
@@ -346,9 +301,9 @@ public final class KafkaLoads {
     }
 
     private void commit() throws Exception {
-        try (Topic topic = randomTopic(1, 100);
+        try (LoadTopic topic = randomTopic(1, 100);
                 KafkaConsumer<ByteBuffer, ByteBuffer> consumer =
-                        consumer(Map.of("group.id", topic.name, "enable.auto.commit", false))) {
+                        topic.consumer(Map.of("group.id", topic.name, "enable.auto.commit", false))) {
             TopicPartition partition = topic.partitions.get(0);
             Step commitSync = sample -> consumer.commitSync(Map.of(partition, new OffsetAndMetadata(sample.count)));
             put(
@@ -356,7 +311,7 @@ public final class KafkaLoads {
                     measure(TopicFigure.COMMIT_P50, timed(commitSync)).millis(50));
 
             CompletableFuture<Void> failed = new CompletableFuture<>();
-            Sample pipelined = measure(TopicFigure.COMMIT_RATE, sample -> {
+            LoadSample pipelined = measure(TopicFigure.COMMIT_RATE, sample -> {
                 for (int i = 1; i < COMMITS_IN_FLIGHT; i++) {
                     consumer.commitAsync(Map.of(partition, new OffsetAndMetadata(sample.count)), (offsets, failure) -> {
                         if (failure != null) {
@@ -376,154 +331,13 @@ public final class KafkaLoads {
         }
     }
 
-    // ---- the clients
+    // ---- the topics
 
-    private Topic randomTopic(int partitions, int recordBytes) throws Exception {
-        return new Topic(partitions, TopicRecords.random(recordBytes), "none");
+    private LoadTopic randomTopic(int partitions, int recordBytes) throws Exception {
+        return new LoadTopic(admin, client, "bench-" + topics++, partitions, TopicRecords.random(recordBytes), "none");
     }
 
-    private Topic jsonTopic(int partitions) throws Exception {
-        return new Topic(partitions, TopicRecords.json(), "lz4");
-    }
-
-    private KafkaConsumer<ByteBuffer, ByteBuffer> consumer(Map<String, Object> extra) {
-        Map<String, Object> settings = new HashMap<>(connection);
-        settings.putAll(extra);
-        return new KafkaConsumer<>(settings, new ByteBufferDeserializer(), new ByteBufferDeserializer());
-    }
-
-    /** Returns a counter of a client's connections to all brokers. */
-    private static long total(Map<MetricName, ? extends Metric> metrics, String name) {
-        return metrics.values().stream()
-                .filter(metric -> metric.metricName().name().equals(name)
-                        && !metric.metricName().tags().containsKey("node-id"))
-                .mapToLong(metric -> ((Number) metric.metricValue()).longValue())
-                .sum();
-    }
-
-    /** A new topic, whose partitions get records in turns. Closing it deletes it. */
-    private final class Topic implements AutoCloseable {
-        final String name = "bench-" + topics++;
-        final List<TopicPartition> partitions;
-        final TopicRecords records;
-        final String codec;
-        long sent;
-
-        Topic(int count, TopicRecords records, String codec) throws Exception {
-            this.records = records;
-            this.codec = codec;
-            partitions = IntStream.range(0, count)
-                    .mapToObj(index -> new TopicPartition(name, index))
-                    .toList();
-            NewTopic topic = new NewTopic(
-                            name, count, (short) client.replication().writeQuorum())
-                    .configs(TopicTask.topicConfigs(client.replication(), count, client.steady()));
-            admin.createTopics(List.of(topic)).all().get();
-            try (KafkaConsumer<ByteBuffer, ByteBuffer> consumer = consumer(Map.of())) {
-                // This call returns when every partition has a leader that serves requests.
-                consumer.endOffsets(partitions, TIMEOUT);
-            }
-        }
-
-        KafkaProducer<byte[], byte[]> producer(int lingerMillis) {
-            Map<String, Object> settings = new HashMap<>(connection);
-            // Each open batch takes its full size from the producer's memory.
-            settings.put("batch.size", PRODUCER_BATCH_BYTES / partitions.size());
-            settings.put("linger.ms", lingerMillis);
-            settings.put("compression.type", codec);
-            settings.putAll(client.settings());
-            return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
-        }
-
-        ProducerRecord<byte[], byte[]> nextRecord() {
-            int index = (int) (sent % partitions.size());
-            long offset = sent++ / partitions.size();
-            return new ProducerRecord<>(name, index, records.key(index, offset), records.value(index, offset));
-        }
-
-        /** Keeps {@code window} records in flight, checks their offsets, and waits for the last of them. */
-        void sendWhile(KafkaProducer<byte[], byte[]> producer, int window, Sample sample, BooleanSupplier condition)
-                throws Exception {
-            Semaphore slots = new Semaphore(window);
-            AtomicReference<Exception> failed = new AtomicReference<>();
-            sample.sentBytes -= total(producer.metrics(), "outgoing-byte-total");
-            for (; condition.getAsBoolean() && failed.get() == null; sample.count++) {
-                slots.acquire();
-                long start = System.nanoTime();
-                long offset = sent / partitions.size();
-                producer.send(nextRecord(), (stored, failure) -> {
-                    if (failure != null) {
-                        failed.compareAndSet(null, failure);
-                    } else if (stored.offset() != offset) {
-                        failed.compareAndSet(null, new VerificationException("record " + offset + " got " + stored));
-                    }
-                    sample.latencies.recordValue(System.nanoTime() - start);
-                    slots.release();
-                });
-            }
-            slots.acquire(window);
-            sample.sentBytes += total(producer.metrics(), "outgoing-byte-total");
-            if (failed.get() != null) {
-                throw failed.get();
-            }
-        }
-
-        void verifyLast() {
-            try (Reader reader = new Reader(this, Map.of())) {
-                reader.seek(Math.max(0, sent / partitions.size() - VERIFIED_RECORDS));
-                reader.readUpTo(sent);
-            }
-        }
-
-        @Override
-        public void close() throws Exception {
-            admin.deleteTopics(List.of(name)).all().get();
-        }
-    }
-
-    /** A consumer of a whole topic, which verifies the order and the content of the records. */
-    private final class Reader implements AutoCloseable {
-        final Topic topic;
-        final KafkaConsumer<ByteBuffer, ByteBuffer> consumer;
-        final long[] next;
-
-        Reader(Topic topic, Map<String, Object> settings) {
-            this.topic = topic;
-            next = new long[topic.partitions.size()];
-            consumer = consumer(settings);
-            consumer.assign(topic.partitions);
-            seek(0);
-        }
-
-        void seek(long offset) {
-            Arrays.fill(next, offset);
-            topic.partitions.forEach(partition -> consumer.seek(partition, offset));
-        }
-
-        /** Reads until the positions in all partitions add up to {@code records}. */
-        void readUpTo(long records) {
-            for (long read = Arrays.stream(next).sum(); read < records; ) {
-                ConsumerRecords<ByteBuffer, ByteBuffer> polled = consumer.poll(TIMEOUT);
-                if (polled.isEmpty()) {
-                    throw new VerificationException(
-                            "%s stopped after %d of %d records".formatted(topic.name, read, records));
-                }
-                polled.forEach(this::verify);
-                read += polled.count();
-            }
-        }
-
-        private void verify(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
-            long expected = next[record.partition()]++;
-            if (record.offset() != expected) {
-                throw new VerificationException("expected offset %d, but got %d".formatted(expected, record.offset()));
-            }
-            topic.records.verify(record.partition(), expected, record.key(), record.value());
-        }
-
-        @Override
-        public void close() {
-            consumer.close();
-        }
+    private LoadTopic jsonTopic(int partitions) throws Exception {
+        return new LoadTopic(admin, client, "bench-" + topics++, partitions, TopicRecords.json(), "lz4");
     }
 }

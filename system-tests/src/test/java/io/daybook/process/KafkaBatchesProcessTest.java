@@ -3,7 +3,14 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.namespace.Daybook;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.record.RecordCursor;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +67,7 @@ final class KafkaBatchesProcessTest {
             proxy.restart();
             produce(proxy, "lz4");
 
+            assertStoresKafkaBody(bookies);
             List<String> direct =
                     List.of("stream", "read", TOPIC, "--metadata", bookies.uri().toString());
             List<String> proxied = List.of("stream", "read", TOPIC, "--proxy", proxy.httpAddress());
@@ -84,6 +92,17 @@ final class KafkaBatchesProcessTest {
                 sent.add(producer.send(new ProducerRecord<>(TOPIC, value)));
             }
             assertThat(sent).allSatisfy(Future::get);
+        }
+    }
+
+    private void assertStoresKafkaBody(EmbeddedBookies bookies) {
+        try (Daybook daybook = Daybook.connect(bookies.uri().toString());
+                StreamReader reader = daybook.open(TOPIC)
+                        .openReader(StartPosition.offset(100), ReaderOptions.DEFAULT.withStored(true))
+                        .join()) {
+            StoredBatch gzip =
+                    reader.next(1, 1, Duration.ofMinutes(1)).join().batches().get(0);
+            assertThat(RecordCursor.of(gzip).header().hasKafkaBody()).isTrue();
         }
     }
 

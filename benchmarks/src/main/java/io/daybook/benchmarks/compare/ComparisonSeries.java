@@ -23,7 +23,8 @@ public final class ComparisonSeries {
     static final String UNRELIABLE = "unreliable";
 
     static final int ATTEMPTS_MAX = 3;
-    private static final double DISK_CHANGE_MAX = 1.5;
+    // The probes of an idle virtual disk can differ by more than half. Throttling changes them several times over.
+    private static final double DISK_CHANGE_MAX = 2;
 
     /** One run of one system, which returns its figures by key. */
     public interface SystemRun {

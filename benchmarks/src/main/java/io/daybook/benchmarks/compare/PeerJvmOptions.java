@@ -6,11 +6,16 @@ import java.util.List;
 
 /** The JVM options of the processes of a comparison. The memory limits are the same for all systems. */
 public final class PeerJvmOptions {
-    /** The memory limits of a server, which are those of BookKeeper's launcher. */
-    public static final List<String> SERVER_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=2g");
+    // The CPU time of a compiler thread that has exited cannot be told from that of the application.
+    private static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
 
-    /** The memory limits of a client. */
-    public static final List<String> CLIENT_MEMORY = List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g");
+    /** The options of every server. The memory limits are those of BookKeeper's launcher. */
+    public static final List<String> SERVER_MEMORY =
+            List.of("-Xmx1g", "-XX:MaxDirectMemorySize=2g", KEEP_COMPILER_THREADS);
+
+    /** The options of every client. */
+    public static final List<String> CLIENT_MEMORY =
+            List.of("-Xmx1g", "-XX:MaxDirectMemorySize=1g", KEEP_COMPILER_THREADS);
 
     /** The options that give the peers' libraries their fast paths, and keep Kafka's logger quiet. */
     private static final List<String> LIBRARIES = List.of(

@@ -71,7 +71,16 @@ public final class PeerRun {
      * @throws IOException if there is no compiler, or the source does not compile against this release
      */
     public static PeerRun of(StockRelease release, String adapter, Path directory) throws IOException {
+        return of(release, adapter, List.of(), directory);
+    }
+
+    /** Prepares a client whose source needs others from the same directory. */
+    static PeerRun of(StockRelease release, String adapter, List<String> needed, Path directory) throws IOException {
         Path classes = Directories.create(directory.resolve("adapter"));
+        for (String name : needed) {
+            // The compiler finds sources on the class path.
+            extract(name, classes);
+        }
         List<Path> entries = new ArrayList<>(List.of(classes));
         for (Class<?> type : LOAD_GENERATOR) {
             entries.add(location(type));
@@ -98,14 +107,7 @@ public final class PeerRun {
             throw new IOException(
                     "cannot compile %s: this Java installation has no compiler; use a JDK".formatted(adapter));
         }
-        Path source = classes.resolve(adapter + ".java");
-        try (InputStream resource = PeerRun.class.getResourceAsStream("/adapters/" + source.getFileName())) {
-            if (resource == null) {
-                throw new IOException(
-                        "resource /adapters/%s is missing from the class path".formatted(source.getFileName()));
-            }
-            Files.write(source, resource.readAllBytes());
-        }
+        Path source = extract(adapter, classes);
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         String[] args = {"-proc:none", "-nowarn", "-cp", classPath, "-d", classes.toString(), source.toString()};
         if (compiler.run(null, output, output, args) != 0) {
@@ -116,6 +118,17 @@ public final class PeerRun {
                                     .lines()
                                     .findFirst()
                                     .orElse("the compiler printed no message")));
+        }
+    }
+
+    private static Path extract(String name, Path directory) throws IOException {
+        Path source = directory.resolve(name + ".java");
+        try (InputStream resource = PeerRun.class.getResourceAsStream("/adapters/" + source.getFileName())) {
+            if (resource == null) {
+                throw new IOException(
+                        "resource /adapters/%s is missing from the class path".formatted(source.getFileName()));
+            }
+            return Files.write(source, resource.readAllBytes());
         }
     }
 

@@ -42,8 +42,8 @@ public final class SavedRounds {
             lines.add(heading);
         } else if (!lines.get(0).equals(heading)) {
             throw new IllegalArgumentException(
-                    "%s is not from a comparison with the same options, version and hardware; repeat that command, or choose another file"
-                            .formatted(file));
+                    "%s is not from a comparison with the same options, version and hardware; its first line should describe %s; repeat the original command, or choose another file"
+                            .formatted(file, comparison));
         }
         // A file that cannot be written must not cost a round.
         write();

@@ -70,12 +70,21 @@ public final class TopicComparison {
         series.run(systems, round -> {
             Map<TopicFigure, Double> ours = figures(Objects.requireNonNull(round.get(ComparisonSeries.DAYBOOK)));
             round.forEach((system, run) -> {
+                warnIfCold(system, run);
                 if (!system.equals(ComparisonSeries.DAYBOOK)) {
                     report.add(system, ours, figures(run));
                 }
             });
         });
         return report;
+    }
+
+    private static void warnIfCold(String system, Map<String, Object> run) {
+        for (TopicFigure figure : TopicFigure.values()) {
+            if (run.get(figure + ".compilerShare") instanceof Number share) {
+                Comparison.warnIfCold("'%s' on %s".formatted(figure.label(), system), share.doubleValue());
+            }
+        }
     }
 
     private static Map<TopicFigure, Double> figures(Map<String, Object> run) {
@@ -153,15 +162,12 @@ public final class TopicComparison {
         try (Children clients = new Children()) {
             workspace.onAbort(clients::kill);
             PeerResult result = PeerResult.parse(
-                    PeerRun.of(release, "KafkaLoads", directory).runProgram(task.arguments(), clients));
+                    PeerRun.of(release, "KafkaLoads", List.of("LoadSample", "LoadTopic", "TopicVerifier"), directory)
+                            .runProgram(task.arguments(), clients));
             if (result.problem() != null) {
                 throw new VerificationException(result.problem());
             }
-            for (TopicFigure figure : TopicFigure.values()) {
-                if (result.figures().get(figure + ".compilerShare") instanceof Number share) {
-                    Comparison.warnIfCold("'" + figure.label() + "'", share.doubleValue());
-                }
-            }
+
             return result.figures();
         }
     }
@@ -185,7 +191,7 @@ public final class TopicComparison {
                 Map<String, Object> result =
                         ComparisonRunner.figures(ComparisonRunner.runBench(setup, arguments, clients, directory)
                                 .get(0));
-                Comparison.warnIfCold("'" + load.rate().label() + "'", Comparison.compilerShare(result));
+                figures.put(load.rate() + ".compilerShare", Comparison.compilerShare(result));
                 figures.put(load.rate().name(), ComparisonRunner.count(result, "entriesPerS"));
             }
         }

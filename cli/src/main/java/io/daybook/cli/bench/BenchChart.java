@@ -108,7 +108,7 @@ final class BenchChart implements Callable<Integer> {
     private static CommandFailure notAResult(Path file) {
         return new CommandFailure(
                 ExitCode.USAGE,
-                "%s is not the result of a complete comparison; save the standard output of 'daybook bench compare -o json'"
+                "%s is not the result of a complete comparison; save the standard output of 'daybook bench compare -o json', with --target stream for Kafka"
                         .formatted(file));
     }
 

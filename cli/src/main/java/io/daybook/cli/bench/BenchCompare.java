@@ -203,6 +203,7 @@ final class BenchCompare implements Callable<Integer> {
     }
 
     private void addRound(Map<String, Map<String, Object>> round, List<Pairs> results) {
+        round.forEach((system, figures) -> Comparison.warnIfCold(system, Comparison.compilerShare(figures)));
         if (output.json()) {
             round.values().forEach(JsonOutput::print);
         }
@@ -302,17 +303,14 @@ final class BenchCompare implements Callable<Integer> {
                         + Durations.format(workload.plan().warmup()),
                 Durations.format(workload.plan().duration()),
                 workload.halfRate() ? " at each of two rates" : "");
-        Map<String, Object> figures;
         try {
-            figures = run.run(rep);
+            return run.run(rep);
         } catch (VerificationException mismatch) {
             throw new CommandFailure(
                     ExitCode.PROBLEMS,
                     "the verification of %s failed: %s".formatted(system, mismatch.getMessage()),
                     mismatch);
         }
-        Comparison.warnIfCold(system, Comparison.compilerShare(figures));
-        return figures;
     }
 
     private ComparisonCase workload() {
