@@ -294,6 +294,15 @@ public final class SimDisk implements Disk {
     }
 
     @Override
+    public Promise<Boolean> hasSingleName(Path file, Loop caller) {
+        return perform(
+                caller,
+                "stat",
+                writeNanos,
+                () -> tree.find(file) instanceof SimInode inode && tree.linkCount(inode) == 1);
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return perform(caller, "delete", writeNanos, () -> {
             requireDevice(file, false);

@@ -59,6 +59,7 @@ final class KilledBookie implements AutoCloseable {
     private final ArrayDeque<List<SingleCopyLoad>> kept = new ArrayDeque<>();
     private DaybookProcess bookie;
     private AdminPort admin;
+    private int deletions;
 
     /** Creates a cluster whose bookie is not running yet, and will have its directories under {@code home}. */
     KilledBookie(Path home) {
@@ -73,7 +74,7 @@ final class KilledBookie implements AutoCloseable {
         startBookie();
         loads.forEach(load -> load.verify(client));
         kept.add(loads);
-        if (kept.size() == KILLS_PER_LEDGER) {
+        if (kept.size() == KILLS_PER_LEDGER && ++deletions % 3 == 0) {
             verifyAndDelete(kept.remove());
         }
         assertNoDamageReported();
@@ -100,6 +101,9 @@ final class KilledBookie implements AutoCloseable {
             loads.get(0).awaitMore(1 << 20);
             return admin.metric("daybook_entrylog_adopted_bytes_total(?:\\{.*})?") > 0;
         });
+        if (kept.size() == KILLS_PER_LEDGER) {
+            deleteAndAwaitReuse(loads.get(0));
+        }
         loads.get(0).awaitMore(random.nextInt(BYTES_BEFORE_KILL_MAX) / (loads.size() - 1));
         loads.forEach(SingleCopyLoad::assertRunning);
         if (random.nextInt(3) == 0) {
@@ -109,6 +113,20 @@ final class KilledBookie implements AutoCloseable {
         }
         loads.forEach(SingleCopyLoad::abandon);
         return loads;
+    }
+
+    /** Deletes the oldest ledgers, and waits until one of their files has been taken for reuse. */
+    private void deleteAndAwaitReuse(SingleCopyLoad load) throws Exception {
+        Path entries = config.layout().entries();
+        try (WatchService watcher = entries.getFileSystem().newWatchService()) {
+            WatchKey key = entries.register(watcher, StandardWatchEventKinds.ENTRY_DELETE);
+            verifyAndDelete(kept.remove());
+            Awaiting.until("the bookie reuses a file of the deleted ledgers", () -> {
+                load.awaitMore(1 << 20);
+                return key.pollEvents().stream()
+                        .anyMatch(event -> String.valueOf(event.context()).startsWith("spare-"));
+            });
+        }
     }
 
     /** Kills the bookie right after it has created or changed files in the directory of the entry logs so many times. */
@@ -148,7 +166,8 @@ final class KilledBookie implements AutoCloseable {
 
     private void assertNoDamageReported() throws Exception {
         assertThat(bookie.errors().lines())
-                .filteredOn(line -> line.matches("(?i).*(Z ERROR |suspect|damaged|corrupt|rebuilding|cannot turn).*"))
+                .filteredOn(line ->
+                        line.matches("(?i).*(Z ERROR |suspect|damaged|corrupt|rebuilding|cannot turn|cannot reuse).*"))
                 .isEmpty();
         assertThat(admin.metric("daybook_repair_suspect_ledgers(?:\\{.*})?")).isZero();
     }
@@ -168,6 +187,7 @@ final class KilledBookie implements AutoCloseable {
                 "memory=128MiB",
                 "bookie.journal.file-size-max=16MiB",
                 "bookie.storage.write-cache=8MiB",
+                "bookie.storage.file-size-max=64MiB",
                 "bookie.storage.flush-interval=1s",
                 "bookie.gc.wait=1s");
         admin = new AdminPort(

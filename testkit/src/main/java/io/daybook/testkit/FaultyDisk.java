@@ -32,6 +32,11 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
     }
 
     @Override
+    public Promise<Boolean> hasSingleName(Path file, Loop caller) {
+        return real.hasSingleName(file, caller);
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return real.delete(file, caller);
     }

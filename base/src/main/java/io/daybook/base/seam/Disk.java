@@ -34,6 +34,11 @@ public interface Disk {
      */
     Promise<Void> link(Path existing, Path link, Loop caller);
 
+    /** Completes with true if {@code file} is known to be a regular file that has no other hard link. */
+    default Promise<Boolean> hasSingleName(Path file, Loop caller) {
+        return caller.completed(false);
+    }
+
     /** Deletes a file or an empty directory. Fails if it does not exist. */
     Promise<Void> delete(Path file, Loop caller);
 

@@ -6,6 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.DiskFile;
 import io.netty.buffer.ByteBuf;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -94,5 +95,13 @@ public final class DurableFiles {
             return done.handle((value, failure) -> file.close().thenCompose(closed -> done))
                     .thenCompose(same -> same);
         });
+    }
+
+    /** Deletes a file unless it is already gone. The directory is not synced. */
+    public static CompletableFuture<Void> deleteIfExists(Disk disk, Path path, Loop loop) {
+        return disk.delete(path, loop)
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof NoSuchFileException
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(failure));
     }
 }

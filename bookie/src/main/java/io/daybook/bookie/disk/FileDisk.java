@@ -20,6 +20,7 @@ import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -114,6 +115,16 @@ public final class FileDisk implements Disk {
             }
             return null;
         });
+    }
+
+    @Override
+    public Promise<Boolean> hasSingleName(Path file, Loop caller) {
+        return run(
+                caller,
+                workerFor(file, caller),
+                () -> file.getFileSystem().supportedFileAttributeViews().contains("unix")
+                        && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+                        && Files.getAttribute(file, "unix:nlink").equals(1));
     }
 
     @Override

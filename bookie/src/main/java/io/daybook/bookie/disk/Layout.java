@@ -153,6 +153,11 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
         return entries.resolve("link-" + Integer.toHexString(salt) + ".partial");
     }
 
+    /** Returns the name under which an obsolete entry log is kept for reuse. A leftover is deleted at the next start. */
+    public static Path spareEntryLog(Path entries, long number) {
+        return entries.resolve("spare-" + number + ".partial");
+    }
+
     /** Returns the path under which a damaged journal file is kept for salvage. */
     public static Path damagedJournalFile(Path directory, long number) {
         return directory.resolve(journalName(number, ".damaged"));

@@ -54,6 +54,7 @@ public final class EntryLog {
     private final Loop loop;
     private final DurableFiles durableFiles;
     private final DowngradeGuard downgradeGuard;
+    private final SpareFiles spares;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
     // Directories with a test write in flight.
     private final Set<Path> probing = new TreeSet<>();
@@ -77,6 +78,7 @@ public final class EntryLog {
         this.loop = loop;
         this.durableFiles = new DurableFiles(disk, loop);
         this.downgradeGuard = new DowngradeGuard(directories.get(0), disk, loop);
+        this.spares = new SpareFiles(directories.get(0), disk, loop);
     }
 
     /**
@@ -87,6 +89,11 @@ public final class EntryLog {
     public static CompletionStage<EntryLog> open(List<Path> directories, Disk disk, Loop loop) {
         EntryLog entryLog = new EntryLog(directories, disk, loop);
         return entryLog.recover().thenApply(done -> entryLog);
+    }
+
+    /** Returns the obsolete files that are kept for reuse. May be called from any loop. */
+    public SpareFiles spares() {
+        return spares;
     }
 
     /** Returns the files that the manifest lists, in ascending order. */
@@ -284,24 +291,32 @@ public final class EntryLog {
     }
 
     /**
-     * Removes obsolete files from the manifest, and then deletes them. If the bookie crashes in between, the next
+     * Removes obsolete files from the manifest, and then deletes or recycles them. If the bookie crashes in between, the next
      * startup deletes the files.
      */
     public CompletionStage<Void> drop(Set<Long> numbers) {
         if (numbers.isEmpty()) {
             return loop.completed(null);
         }
+        Map<Long, Long> sizes = files().stream()
+                .filter(file -> numbers.contains(file.number()))
+                .collect(Collectors.toMap(ListedFile::number, ListedFile::size));
         return updateManifest(listed -> listed.without(numbers)).thenCompose(unlisted -> {
             CompletionStage<Void> deleted = loop.completed(null);
             for (long number : numbers) {
                 Path path = path(number);
                 paths.remove(number);
-                deleted = deleted.thenCompose(before -> disk.delete(path, loop)).exceptionally(deleteFailure -> {
-                    if (!(Futures.cause(deleteFailure) instanceof NoSuchFileException)) {
-                        log.warn("cannot delete obsolete file {}; the next start tries again", path, deleteFailure);
-                    }
-                    return null;
-                });
+                deleted = deleted.thenCompose(
+                                before -> spares.recycleOrDelete(path, number, sizes.getOrDefault(number, 0L)))
+                        .exceptionally(deleteFailure -> {
+                            if (!(Futures.cause(deleteFailure) instanceof NoSuchFileException)) {
+                                log.warn(
+                                        "cannot delete obsolete file {}; the next start tries again",
+                                        path,
+                                        deleteFailure);
+                            }
+                            return null;
+                        });
             }
             return deleted;
         });
@@ -442,7 +457,7 @@ public final class EntryLog {
         }
         CompletionStage<Void> cleanup = loop.completed(null);
         for (Path leftover : found.leftovers) {
-            cleanup = cleanup.thenCompose(before -> disk.delete(leftover, loop));
+            cleanup = cleanup.thenCompose(before -> DurableFiles.deleteIfExists(disk, leftover, loop));
         }
         nextNumber = Math.max(newest.nextNumber(), found.files.isEmpty() ? 1 : found.files.lastKey() + 1);
         firstNumberSinceStartup = nextNumber;

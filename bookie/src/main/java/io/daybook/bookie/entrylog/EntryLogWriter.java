@@ -54,6 +54,8 @@ public final class EntryLogWriter {
     private final List<EntryRun> runs = new ArrayList<>();
     private final List<LedgerNote> notes = new ArrayList<>();
     private long adoptedBytes;
+    // Whether old content may follow the new one.
+    private boolean reused;
     private long blocks;
     private long entries;
 
@@ -71,6 +73,18 @@ public final class EntryLogWriter {
     /** Creates the file, which must not exist. The writer uses {@code buffer} exclusively until it is closed. */
     public static Promise<EntryLogWriter> create(Disk disk, Path path, long number, AlignedBuffer buffer, Loop loop) {
         return disk.create(path, Disk.Access.DIRECT, loop).thenApply(file -> new EntryLogWriter(file, number, buffer));
+    }
+
+    /** Like {@link #create}, but overwrites the obsolete file {@code spare}, whose blocks have another file number. */
+    public static Promise<EntryLogWriter> reuse(
+            Disk disk, Path spare, Path path, long number, AlignedBuffer buffer, Loop loop) {
+        return disk.rename(spare, path, loop)
+                .thenCompose(renamed -> disk.open(path, Disk.Access.DIRECT, loop))
+                .thenApply(file -> {
+                    EntryLogWriter writer = new EntryLogWriter(file, number, buffer);
+                    writer.reused = true;
+                    return writer;
+                });
     }
 
     /**
@@ -267,6 +281,7 @@ public final class EntryLogWriter {
                 new EntryLogFormat.Trailer(footerOffset, footer.readableBytes(), blocks, entries));
         long size = written + total;
         return file.write(written, buffer.retainedSlice(0, total))
+                .thenCompose(done -> reused ? file.truncate(size) : CompletableFuture.completedFuture(null))
                 .thenCompose(done -> file.sync())
                 .thenCompose(synced -> file.close())
                 .thenApply(closed -> new Finished(

@@ -4,6 +4,7 @@ import static io.daybook.bookie.journal.JournalFormat.BLOCK;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.Disk.Access;
 import io.daybook.base.seam.DiskFile;
@@ -11,8 +12,8 @@ import io.daybook.base.seam.DiskFullException;
 import io.daybook.bookie.disk.DurableFiles;
 import io.daybook.bookie.disk.Layout;
 import io.netty.buffer.Unpooled;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the empty bulk files of one journal. A bulk file is sparse: it has its final size from the start, so that
- * replay can detect truncation, but its blocks are not written in advance.
+ * replay can detect truncation, but its blocks are not written in advance. If the store has an obsolete entry
+ * log, its blocks are reused. As in any recycled file, the old content is invalid under the new file number.
  *
  * <p>Thread safety: confined to the loop that prepares journal files.
  */
@@ -89,26 +91,46 @@ final class BulkFileFactory {
 
     /** Creates a sparse file without a header, and completes with true, or with false if the disk is full. */
     CompletableFuture<Boolean> create(Path path) {
+        AdoptionTarget store = Objects.requireNonNull(target);
+        Path spare = store.spares().get();
+        if (spare == null) {
+            return createNew(path);
+        }
+
+        return disk.rename(spare, path, loop)
+                .thenCompose(moved -> disk.syncDirectory(store.directory(), loop))
+                .thenCompose(synced ->
+                        DurableFiles.with(disk.open(path, Access.READ_WRITE, loop), file -> file.truncate(capacity)))
+                .thenCompose(truncated -> initialize(disk.open(path, Access.READ_WRITE, loop)))
+                .exceptionallyCompose(failure -> {
+                    log.warn(
+                            "cannot reuse {}, so a new file is created: {}",
+                            spare,
+                            Futures.cause(failure).toString());
+                    return DurableFiles.deleteIfExists(disk, spare, loop)
+                            .thenCompose(deleted -> DurableFiles.deleteIfExists(disk, path, loop))
+                            .thenCompose(deleted -> createNew(path));
+                });
+    }
+
+    private CompletableFuture<Boolean> initialize(Promise<DiskFile> opening) {
         // Writing the first block allocates the space for the header.
         return DurableFiles.with(
-                        disk.create(path, Access.READ_WRITE, loop),
+                        opening,
                         file -> writeZeros(file, 0)
                                 .thenCompose(first -> writeZeros(file, capacity - BLOCK))
                                 .thenCompose(last -> file.sync()))
-                .thenApply(created -> true)
+                .thenApply(created -> true);
+    }
+
+    private CompletableFuture<Boolean> createNew(Path path) {
+        return initialize(disk.create(path, Access.READ_WRITE, loop))
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof DiskFullException
-                        ? deleteIfExists(path).thenApply(deleted -> false)
+                        ? DurableFiles.deleteIfExists(disk, path, loop).thenApply(deleted -> false)
                         : CompletableFuture.failedFuture(failure));
     }
 
     private static CompletableFuture<Void> writeZeros(DiskFile file, long position) {
         return file.write(position, Unpooled.wrappedBuffer(new byte[BLOCK]));
-    }
-
-    private CompletableFuture<Void> deleteIfExists(Path path) {
-        return disk.delete(path, loop)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof NoSuchFileException
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(failure));
     }
 }

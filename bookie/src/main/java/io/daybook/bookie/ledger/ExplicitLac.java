@@ -80,27 +80,38 @@ final class ExplicitLac {
 
     /**
      * The ledgers of one loop whose explicit LAC is not in the journal yet. Their LACs are journaled with the next add,
-     * or after 5 ms.
+     * or after a delay. Readers see a LAC at once. If a crash loses it, they wait for a later one or for recovery.
      */
     static final class Queue {
-        private static final long WAIT_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+        private static final long AWAITED_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+        // Shorter than the delay of the journal's idle marker, which would otherwise be written twice.
+        private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(40);
 
         private final Loop loop;
         private final Set<HostedLedger> ledgers = new LinkedHashSet<>();
-        private boolean timerScheduled;
+        private Loop.@Nullable Timer timer;
+        private long dueNanos;
 
         Queue(Loop loop) {
             this.loop = loop;
         }
 
-        void add(HostedLedger ledger) {
+        /** @param awaited whether the writer may be waiting for the response */
+        void add(HostedLedger ledger, boolean awaited) {
             ledgers.add(ledger);
-            if (!timerScheduled) {
-                timerScheduled = true;
-                loop.schedule(WAIT_MAX_NANOS, () -> {
-                    timerScheduled = false;
-                    appendAll();
-                });
+            long delay = awaited ? AWAITED_DELAY_NANOS : DELAY_NANOS;
+            long due = loop.clock().nanos() + delay;
+            if (timer == null || due - dueNanos < 0) {
+                cancelTimer();
+                dueNanos = due;
+                timer = loop.schedule(delay, this::appendAll);
+            }
+        }
+
+        private void cancelTimer() {
+            if (timer != null) {
+                timer.cancel();
+                timer = null;
             }
         }
 
@@ -112,6 +123,7 @@ final class ExplicitLac {
             if (!ledgers.isEmpty()) {
                 List<HostedLedger> snapshot = List.copyOf(ledgers);
                 ledgers.clear();
+                cancelTimer();
                 snapshot.forEach(HostedLedger::appendLac);
             }
         }

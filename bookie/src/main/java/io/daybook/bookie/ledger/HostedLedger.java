@@ -564,12 +564,14 @@ public final class HostedLedger {
             callback.done(Status.UNAUTHORIZED);
         } else {
             explicitLac = explicitLac == null ? new ExplicitLac(null) : explicitLac;
+            // A writer that waits for the lookup of its ledger usually sends a first or repeated LAC (R65a).
+            boolean awaited = explicitLac.packet() == null || lac <= explicitLac.lac();
             if (explicitLac.offer(lac, packet, callback)) {
                 saveState();
                 raiseLac(lac);
             }
             if (!explicitLac.durable()) {
-                queue.add(this);
+                queue.add(this, awaited);
             }
         }
     }

@@ -419,6 +419,10 @@ public final class BookieServer {
             @Override
             public void onChecked(Path directory, Disk.Space space, DiskWatch.Limits limits) {
                 spaceMetrics.record(directory, space, limits);
+                Objects.requireNonNull(store)
+                        .onSpaceChecked(
+                                directory,
+                                space.usable() - limits.writableFrom().bytes());
             }
 
             @Override

@@ -122,6 +122,9 @@ final class Compaction {
                         && (flusher.isBlockedByFullDisk()
                                 || failure instanceof DiskFullException
                                 || failure.getCause() instanceof DiskFullException);
+                if (diskFull || started.urgent || started.expedited) {
+                    entryLog.spares().clear();
+                }
             });
             started.guarded(started::start);
             return started.freed;
@@ -134,8 +137,9 @@ final class Compaction {
         return round.freed;
     }
 
-    /** Makes the current round start the flushes that it needs. Unlike an urgent round, it selects no more files. */
+    /** Makes the current round start the flushes that it needs, and frees the spare files. Unlike an urgent round, it selects no more files. */
     void expedite() {
+        entryLog.spares().clear();
         if (running != null && !running.expedited) {
             running.expedited = true;
             // The round may be waiting for a flush.

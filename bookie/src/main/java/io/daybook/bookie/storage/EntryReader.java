@@ -280,7 +280,13 @@ final class EntryReader {
                                                 range.length(),
                                                 range.offset()))));
             } else {
-                receiver.accept(parse(ledgerId, entryId, range, bytes, start + skipped));
+                Fetched fetched = parse(ledgerId, entryId, range, bytes, start + skipped);
+                if (fetched.damage() != null && !closed && !entryLog.has(range.file())) {
+                    // The file has been reused since the lookup.
+                    find(ledgerId, entryId, range.lastEntry(), range.length(), receiver);
+                } else {
+                    receiver.accept(fetched);
+                }
             }
         });
     }

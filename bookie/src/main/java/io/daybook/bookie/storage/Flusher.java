@@ -7,6 +7,7 @@ import io.daybook.base.metrics.Timer;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.DiskFullException;
 import io.daybook.bookie.BookieException;
+import io.daybook.bookie.disk.DurableFiles;
 import io.daybook.bookie.disk.WriteRateLimiter;
 import io.daybook.bookie.entrylog.AlignedBuffer;
 import io.daybook.bookie.entrylog.EntryLog;
@@ -58,6 +59,8 @@ public final class Flusher {
     private static final long DELETION_CHECK_TIMEOUT_NANOS = 1_000_000_000;
     // The interval between attempts on a full disk.
     private static final long DISK_FULL_RETRY_NANOS = 1_000_000_000;
+    // If the caches fill more slowly, freeing space matters more than reusing files.
+    private static final long HEAVY_LOAD_FILL_NANOS = 10_000_000_000L;
 
     private final Loop loop;
     private final Disk disk;
@@ -441,10 +444,31 @@ public final class Flusher {
             };
             AdoptedFile adopted = toAdopt.poll();
             if (adopted == null) {
-                then(EntryLogWriter.create(disk, entryLog.path(number), number, buffer, loop), fill);
+                then(createOrReuse(number), fill);
             } else {
                 adopt(adopted, number, fill);
             }
+        }
+
+        private CompletionStage<EntryLogWriter> createOrReuse(long number) {
+            Path path = entryLog.path(number);
+            boolean heavyLoad = fillDurationNanos < HEAVY_LOAD_FILL_NANOS
+                    && bytes() >= config.writeCache().bytes() / 4;
+            Path spare = heavyLoad && config.directories().size() == 1
+                    ? entryLog.spares().take(config.fileSizeMax().bytes())
+                    : null;
+            if (spare == null) {
+                return EntryLogWriter.create(disk, path, number, buffer, loop);
+            }
+            return EntryLogWriter.reuse(disk, spare, path, number, buffer, loop).exceptionallyCompose(problem -> {
+                log.warn(
+                        "cannot reuse {}, so a new file is created: {}",
+                        spare,
+                        Futures.cause(problem).toString());
+                return DurableFiles.deleteIfExists(disk, spare, loop)
+                        .thenCompose(deleted -> DurableFiles.deleteIfExists(disk, path, loop))
+                        .thenCompose(deleted -> EntryLogWriter.create(disk, path, number, buffer, loop));
+            });
         }
 
         /** Turns a journal file into the entry log {@code number}. If that fails, the flush copies all entries. */
@@ -643,6 +667,8 @@ public final class Flusher {
         }
 
         private void waitForSpace(@Nullable Long freeBytes, Runnable retry) {
+            // The free space that limits the spare files does not reflect quotas.
+            entryLog.spares().clear();
             if (diskFull == null) {
                 diskFull = new BookieException.Overloaded(
                         "the fullest disk of the entry logs and the index has %s bytes free, but a flush needs up to %s; free up space there, or raise its quota: until then entries stay in memory and in the journal"

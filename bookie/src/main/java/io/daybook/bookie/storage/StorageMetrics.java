@@ -5,6 +5,7 @@ import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.SlowCalls;
 import io.daybook.base.metrics.Timer;
+import java.util.function.LongSupplier;
 
 /** The metrics of an entry store. The fields are updated on the flush loop, and other loops get their own instances. */
 final class StorageMetrics {
@@ -68,5 +69,9 @@ final class StorageMetrics {
             misses = metrics.counter("daybook.cache.lookups", "found", "no");
             copied = metrics.counter("daybook.compaction.copied.bytes");
         }
+    }
+
+    void reportSpareBytes(LongSupplier bytes) {
+        metrics.gauge("daybook.entrylog.spare.bytes", bytes);
     }
 }

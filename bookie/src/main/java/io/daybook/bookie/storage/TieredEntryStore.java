@@ -87,7 +87,10 @@ public final class TieredEntryStore implements EntryStore {
         this.buffers = buffers;
         List<Path> directories = config.entryDirectories();
         this.adoptionTarget = directories.size() == 1
-                ? new AdoptionTarget(directories.get(0), config.fileSizeMax().bytes())
+                ? new AdoptionTarget(
+                        directories.get(0),
+                        config.fileSizeMax().bytes(),
+                        () -> entryLog.spares().take(config.fileSizeMax().bytes()))
                 : null;
         this.flusher = new Flusher(loops.flush(), disk, entryLog, index, config, onFailure, metrics);
         long incomplete = index.lastIncomplete();
@@ -114,6 +117,7 @@ public final class TieredEntryStore implements EntryStore {
                         metrics.caches(config.writeCache().bytes() / owners)))
                 .toList();
         flusher.setShards(shards);
+        metrics.reportSpareBytes(entryLog.spares()::bytes);
         entryLog.onRequiredDiskFailure(flusher::diskFailed);
         this.compaction = new Compaction(
                 loops.flush(), entryLog, index, flusher, shards, id -> shards.get(shardIndex(id)), readers, metrics);
@@ -398,6 +402,13 @@ public final class TieredEntryStore implements EntryStore {
         return freed;
     }
 
+    /** Reports the free space of a directory beyond what the bookie needs to be writable. May be called from any loop. */
+    public void onSpaceChecked(Path directory, long surplusBytes) {
+        if (directories().contains(directory)) {
+            entryLog.spares().onSpaceChecked(surplusBytes);
+        }
+    }
+
     /**
      * Sets a check for deleted ledgers, whose entries then need not be written. It is called on the flush loop before
      * each flush that is not urgent.
@@ -535,7 +546,9 @@ public final class TieredEntryStore implements EntryStore {
                 },
                 caller));
         Promise<Void> manifestUpdated = caller.promise();
-        loops.flush().execute(() -> manifestUpdated.follow(entryLog.awaitManifestUpdates()));
+        loops.flush()
+                .execute(() -> manifestUpdated.follow(entryLog.awaitManifestUpdates()
+                        .thenCompose(updated -> entryLog.spares().clear())));
         steps.add(manifestUpdated);
         for (CacheShard shard : shards) {
             steps.add(on(shard.loop(), shard::close, caller));

@@ -505,6 +505,30 @@ final class HostedLedgerTest {
     }
 
     @Test
+    void syncsALacEarlyOnlyIfItsWriterMayBeWaiting() {
+        bench.add(7, 0, "a");
+        bench.add(7, 1, "b");
+        bench.add(7, 2, "c");
+        bench.settle();
+        Duration step = Duration.ofMillis(15);
+
+        LedgerBench.Outcome first = bench.writeLac(7, 0);
+        bench.world.runFor(step);
+        assertThat(first.status).isEqualTo(Status.OK);
+
+        LedgerBench.Outcome second = bench.writeLac(7, 1);
+        bench.world.runFor(step);
+        assertThat(second.status).isNull();
+        bench.writeLac(7, 1);
+        bench.world.runFor(step);
+        assertThat(second.status).as("after a repetition").isEqualTo(Status.OK);
+
+        LedgerBench.Outcome third = bench.writeLac(7, 2);
+        bench.world.runFor(Duration.ofMillis(50));
+        assertThat(third.status).isEqualTo(Status.OK);
+    }
+
+    @Test
     void journalsExplicitLacWithNextAdd() {
         bench.add(7, 0, "a");
         bench.settle();

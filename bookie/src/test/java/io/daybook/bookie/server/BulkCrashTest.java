@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,7 +34,7 @@ final class BulkCrashTest {
         return bookie.start();
     }
 
-    /** Enters bulk mode, flushes several files while appends continue, leaves bulk mode, and flushes again. */
+    /** Enters bulk mode, flushes several files while appends continue, reuses some, leaves bulk mode, and flushes again. */
     private static void write(JournaledStore bookie) {
         bookie.enterBulkMode(1);
         bookie.appendNext(1, 24);
@@ -48,6 +49,15 @@ final class BulkCrashTest {
         bookie.awaitAppends();
         bookie.await(flushed);
         assertThat(bookie.adoptedBytes()).isGreaterThan(24 * ENTRY_BYTES);
+
+        bookie.appendNext(4, 64);
+        bookie.awaitAppends();
+        bookie.flush();
+        bookie.collect(4);
+        List<String> spares = bookie.spareFiles();
+        bookie.appendNext(2, 96);
+        bookie.awaitAppends();
+        assertThat(bookie.spareFiles()).hasSizeLessThan(spares.size());
 
         bookie.leaveBulkMode();
         bookie.flush();
@@ -102,6 +112,46 @@ final class BulkCrashTest {
     @Test
     void survivesSecondCrashAtSampledStepsOfRecovery() {
         assertThat(crashTwice(67, 23)).isGreaterThan(10);
+    }
+
+    @Test
+    void survivesCrashesWhileFlushOverwritesLongerFile() {
+        boolean interrupted = true;
+        for (int step = 1; interrupted; step++) {
+            var bookie = new JournaledStore(step);
+            bookie.writeCache = DataSize.mebibytes(2);
+            bookie.entryLogSize = DataSize.mebibytes(1);
+            // A separate journal device rules out bulk files.
+            bookie.node.disk().partition(JournaledStore.JOURNAL, 1L << 30);
+            bookie.start();
+            // Two ledgers fill the caches of different loops.
+            long other = LongStream.range(2, 20)
+                    .filter(id -> bookie.owner(id) != bookie.owner(1))
+                    .findFirst()
+                    .orElseThrow();
+            bookie.appendNext(1, 24, 1, 15_000);
+            bookie.appendNext(other, 24, 1, 15_000);
+            bookie.awaitAppends();
+            bookie.flush();
+            bookie.delete(other);
+            bookie.collect(1);
+            assertThat(bookie.spareFiles()).hasSize(1);
+            bookie.appendNext(bookie.nextLedgerOnSameLoop(1), 20, 1, 15_000);
+            bookie.appendNext(bookie.nextLedgerOnSameLoop(other), 20, 1, 15_000);
+            bookie.awaitAppends();
+
+            bookie.lastStep = bookie.disk.steps + step;
+            interrupted = bookie.isInterrupted(() -> {
+                bookie.flush();
+                assertThat(bookie.spareFiles()).isEmpty();
+                assertThat(bookie.entryLogs())
+                        .allSatisfy(file -> assertThat(bookie.node.disk().content(file).length)
+                                .isLessThan(44 * 15_000));
+            });
+            bookie.node.disk().nextCrash(OUTCOMES[step % OUTCOMES.length]);
+            bookie.crash();
+            bookie.start().verify();
+        }
     }
 
     /** The process dies while it prepares the second file, and the power fails after the next start has used it. */

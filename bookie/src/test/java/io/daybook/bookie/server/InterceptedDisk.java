@@ -43,8 +43,16 @@ final class InterceptedDisk implements Disk {
     // Includes the zeros with which files are filled.
     long writtenBytes;
 
+    private @Nullable Promise<Void> readGate;
+
     InterceptedDisk(Disk real) {
         this.real = real;
+    }
+
+    /** Delays the next read until the result is completed. */
+    Promise<Void> holdNextRead(Loop loop) {
+        readGate = loop.promise();
+        return readGate;
     }
 
     private <T> Promise<T> perform(Operation operation, Path path, Loop loop, Supplier<Promise<T>> action) {
@@ -87,6 +95,11 @@ final class InterceptedDisk implements Disk {
     }
 
     @Override
+    public Promise<Boolean> hasSingleName(Path file, Loop caller) {
+        return real.hasSingleName(file, caller);
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return perform(Operation.DELETE, file, caller, () -> real.delete(file, caller));
     }
@@ -115,6 +128,7 @@ final class InterceptedDisk implements Disk {
         private static final int BLOCK_BYTES = 4096;
 
         private final DiskFile file;
+        private @Nullable Promise<Integer> heldRead;
         private final Loop owner;
         // The size to which the file has been preallocated through this handle.
         private long preallocated;
@@ -165,7 +179,13 @@ final class InterceptedDisk implements Disk {
 
         @Override
         public Promise<Integer> read(long position, int length, ByteBuf into) {
-            return file.read(position, length, into);
+            Promise<Void> gate = readGate;
+            readGate = null;
+            if (gate == null) {
+                return file.read(position, length, into);
+            }
+            heldRead = owner.adopt(gate).thenCompose(open -> file.read(position, length, into));
+            return heldRead;
         }
 
         @Override
@@ -175,7 +195,7 @@ final class InterceptedDisk implements Disk {
 
         @Override
         public Promise<Void> close() {
-            return file.close();
+            return heldRead == null ? file.close() : heldRead.thenCompose(read -> file.close());
         }
     }
 }

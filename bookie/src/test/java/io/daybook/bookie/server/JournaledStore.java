@@ -140,6 +140,7 @@ final class JournaledStore {
                 .with(journalDirectories);
         var storeLoops = new StoreLoops(owners, loops.flush(), loops.readers());
         store = await(TieredEntryStore.open(storage, disk, storeLoops, index, buffers, failures::add, main(), metrics));
+        reportSurplus(1L << 30);
         journals = new Journals(journal, seams, store, failures::add);
         await(journals.open(main()));
         return this;
@@ -165,6 +166,17 @@ final class JournaledStore {
 
     void flush() {
         await(store.flush(main()));
+    }
+
+    void reportSurplus(long bytes) {
+        store.onSpaceChecked(store.directories().get(0), bytes);
+    }
+
+    /** Deletes a ledger, and reclaims its files. */
+    void collect(long ledgerId) {
+        delete(ledgerId);
+        flush();
+        await(store.compact(false, main()));
     }
 
     // ---- writing; the append methods do not wait
@@ -389,6 +401,12 @@ final class JournaledStore {
         return await(disk.list(ENTRIES, main())).stream()
                 .filter(Layout::isEntryLog)
                 .map(ENTRIES::resolve)
+                .toList();
+    }
+
+    List<String> spareFiles() {
+        return await(disk.list(ENTRIES, main())).stream()
+                .filter(name -> name.startsWith("spare-"))
                 .toList();
     }
 

@@ -19,7 +19,8 @@ public final class SpaceNotes {
 
     /** The note for a deleted ledger. */
     public static final String DELETED_LEDGER =
-            "its space is freed within bookie.gc.wait (default 10min; 10s on a nearly full disk); " + NOW;
+            "its space is freed or becomes reusable within bookie.gc.wait (default 10min; 10s on a nearly full disk); "
+                    + NOW;
 
     private SpaceNotes() {}
 }
