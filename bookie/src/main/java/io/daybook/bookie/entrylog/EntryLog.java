@@ -455,7 +455,9 @@ public final class EntryLog {
                 paths.remove(number);
             });
         }
-        CompletionStage<Void> cleanup = loop.completed(null);
+        // A killed process may not have synced the manifest's rename. A power failure could then undo it, but not the
+        // deletions.
+        CompletionStage<Void> cleanup = found.leftovers.isEmpty() ? loop.completed(null) : syncDirectories();
         for (Path leftover : found.leftovers) {
             cleanup = cleanup.thenCompose(before -> DurableFiles.deleteIfExists(disk, leftover, loop));
         }

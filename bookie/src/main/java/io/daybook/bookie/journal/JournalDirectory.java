@@ -161,7 +161,8 @@ final class JournalDirectory {
                     return opened.deleteTemporaryFiles(contents)
                             .thenCompose(deleted -> contents.isNew()
                                     ? markFile.create(new JournalPosition(1, 0), 0, salt)
-                                    : opened.readHeaders(contents, replayed.tail())
+                                    : opened.syncFoundState(contents)
+                                            .thenCompose(synced -> opened.readHeaders(contents, replayed.tail()))
                                             .thenRun(() -> opened.classifyFiles(contents))
                                             .thenCompose(found -> opened.releaseAllIfIdle(replayed)))
                             .thenApply(done -> opened);
@@ -221,10 +222,19 @@ final class JournalDirectory {
                 }
             });
         }
-        // A killed process may have renamed a prepared file without syncing the directory. A power failure would then
-        // undo the rename, and lose the groups that have been written to the file since.
-        return done.thenCompose(
-                read -> unused.isEmpty() ? loop.completed(null) : disk.syncDirectory(config.directory(), loop));
+        return done;
+    }
+
+    /**
+     * Syncs the mark and the renames that a killed process may have left in the page cache. A power failure would otherwise
+     * undo them after this process has recycled the files below the mark, or has written to a renamed file.
+     */
+    private CompletableFuture<Void> syncFoundState(JournalContents contents) {
+        CompletableFuture<Void> markSynced = contents.mark() == null
+                ? loop.completed(null)
+                : DurableFiles.with(
+                        disk.open(Layout.journalMark(config.directory()), Access.READ_WRITE, loop), DiskFile::sync);
+        return markSynced.thenCompose(synced -> disk.syncDirectory(config.directory(), loop));
     }
 
     /**

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Promise;
+import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.sim.PlantedProgram;
 import io.daybook.sim.SimDisk.CrashOutcome;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -152,6 +155,69 @@ final class BulkCrashTest {
             bookie.crash();
             bookie.start().verify();
         }
+    }
+
+    /** The next start must not delete a file because of a manifest that is not durable yet. */
+    @Test
+    void survivesPowerFailureAfterKillDuringManifestUpdate() {
+        for (int seed = 0; seed < 40; seed++) {
+            JournaledStore bookie = start(seed);
+            bookie.appendNext(1, 4);
+            bookie.awaitAppends();
+            bookie.flush();
+            Path obsolete = bookie.entryLogs().get(0);
+            bookie.delete(1);
+            bookie.flush();
+
+            bookie.disk.fault = (operation, path) ->
+                    operation == InterceptedDisk.Operation.SYNC_DIRECTORY && path.equals(JournaledStore.ENTRIES)
+                            ? new IOException("the process was killed")
+                            : null;
+            assertThatThrownBy(() -> bookie.await(bookie.store.compact(false, bookie.main())))
+                    .hasMessageContaining("killed");
+            bookie.node.kill();
+            bookie.node.restart();
+            bookie.disk.fault = (operation, path) -> {
+                if (operation == InterceptedDisk.Operation.DELETE && path.equals(obsolete)) {
+                    bookie.lastStep = bookie.disk.steps + 2;
+                }
+                return null;
+            };
+            assertThat(bookie.isInterrupted(bookie::start)).isTrue();
+
+            bookie.disk.fault = InterceptedDisk.Fault.NONE;
+            bookie.node.disk().nextCrash(CrashOutcome.WRITES);
+            bookie.crash();
+            bookie.start().verify();
+        }
+    }
+
+    @Test
+    void syncsTheMarkOfAKilledProcessBeforeItChangesJournalFiles() {
+        JournaledStore bookie = start(1);
+        Path mark = Layout.journalMark(JournaledStore.JOURNAL);
+        bookie.appendScattered(400);
+        bookie.awaitAppends();
+        bookie.disk.fault = (operation, path) -> operation == InterceptedDisk.Operation.SYNC && path.equals(mark)
+                ? new IOException("the process was killed")
+                : null;
+        bookie.store.flush(bookie.main());
+        bookie.runUntil(() -> bookie.disk.injectedFaults > 0);
+        bookie.node.kill();
+        bookie.node.restart();
+        byte[] found = bookie.node.disk().content(mark);
+        assertThat(bookie.node.disk().durableContent(mark)).isNotEqualTo(found);
+
+        List<byte[]> durableAtWrites = new ArrayList<>();
+        bookie.disk.fault = (operation, path) -> {
+            if (operation == InterceptedDisk.Operation.WRITE && path.startsWith(JournaledStore.JOURNAL)) {
+                durableAtWrites.add(bookie.node.disk().durableContent(mark));
+            }
+            return null;
+        };
+        bookie.start().appendScattered(1);
+        bookie.awaitAppends();
+        assertThat(durableAtWrites.get(0)).isEqualTo(found);
     }
 
     /** The process dies while it prepares the second file, and the power fails after the next start has used it. */
