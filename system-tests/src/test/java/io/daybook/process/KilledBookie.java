@@ -37,6 +37,8 @@ final class KilledBookie implements AutoCloseable {
     private static final int FLUSH_EVENTS_MAX = 9;
     // The number of kills that a ledger goes through before it is checked for the second time and deleted.
     private static final int KILLS_PER_LEDGER = 3;
+    // One in this many deletions happens under load. The bookie takes up to 10 s to notice it.
+    private static final int DELETIONS_PER_REUSE = 8;
 
     /** What the files show about the moment of a kill. */
     enum Moment {
@@ -74,7 +76,7 @@ final class KilledBookie implements AutoCloseable {
         startBookie();
         loads.forEach(load -> load.verify(client));
         kept.add(loads);
-        if (kept.size() == KILLS_PER_LEDGER && ++deletions % 3 == 0) {
+        if (kept.size() == KILLS_PER_LEDGER && deletions++ % DELETIONS_PER_REUSE != 0) {
             verifyAndDelete(kept.remove());
         }
         assertNoDamageReported();

@@ -51,6 +51,7 @@ public final class Journal implements DurableLog {
     private final Loop loop;
     private final JournalDirectory directory;
     private final Listener listener;
+    private final Runnable onDiskFull;
     private final AppendQueue queue;
     private final GroupBuffer buffer;
     private final JournalMetrics metrics;
@@ -96,7 +97,7 @@ public final class Journal implements DurableLog {
             JournalDirectory directory,
             JournalPosition tail,
             JournalFile first,
-            boolean adoptable,
+            @Nullable AdoptionTarget target,
             Listener listener,
             Metrics metrics) {
         this.config = config;
@@ -106,7 +107,8 @@ public final class Journal implements DurableLog {
         this.queue = new AppendQueue(config.queueSizeMax().bytes());
         this.buffer = new GroupBuffer(config.groupSizeMax().intBytes());
         this.metrics = new JournalMetrics(metrics, config.directory().toString(), queue);
-        this.detector = adoptable
+        this.onDiskFull = target == null ? () -> {} : target.onDiskFull();
+        this.detector = target != null
                 ? new BulkLoadDetector(
                         config.fileSizeMax().bytes(), loop.clock().nanos())
                 : null;
@@ -159,16 +161,9 @@ public final class Journal implements DurableLog {
         files.execute(() -> JournalDirectory.open(config, target, disk, entropy, files, replayed)
                 .thenAccept(directory -> loop.execute(() -> directory
                         .prepare(JournalFileSizer.FILE_BYTES_MIN, 0, false, loop)
-                        .thenAccept(first -> promise.complete(new Journal(
-                                        config,
-                                        loop,
-                                        directory,
-                                        replayed.tail(),
-                                        first,
-                                        target != null,
-                                        listener,
-                                        metrics)
-                                .start(replayed.salt() == 0)))
+                        .thenAccept(first -> promise.complete(
+                                new Journal(config, loop, directory, replayed.tail(), first, target, listener, metrics)
+                                        .start(replayed.salt() == 0)))
                         .exceptionally(failure -> failOpen(promise, config, failure))))
                 .exceptionally(failure -> failOpen(promise, config, failure)));
         return promise;
@@ -502,6 +497,7 @@ public final class Journal implements DurableLog {
      */
     private void retryInNextFile(JournalGroup group, JournalPosition at) {
         commitInFlight = false;
+        onDiskFull.run();
         file.endAt(at.offset());
         queue.putBack(group.dissolve());
         Objects.requireNonNull(detector).reset(loop.clock().nanos());
@@ -632,6 +628,7 @@ public final class Journal implements DurableLog {
                 ready.close();
             } else if (failed instanceof NoSpaceException noSpace) {
                 diskFull = true;
+                onDiskFull.run();
                 if (retry != null) {
                     // The retry timer is still pending if a call of release() triggered this attempt.
                     retry.cancel();

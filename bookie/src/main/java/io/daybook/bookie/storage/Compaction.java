@@ -1,5 +1,6 @@
 package io.daybook.bookie.storage;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -22,9 +23,11 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -150,6 +153,7 @@ final class Compaction {
     /** Makes the current round finish without starting on another file. */
     void suspend() {
         if (running != null) {
+            running.suspended = true;
             running.files.clear();
             smallFiles.stop();
         }
@@ -195,6 +199,11 @@ final class Compaction {
 
         private boolean urgent;
         private boolean expedited;
+        private boolean suspended;
+        // Whether the current copy was ended in favor of other files.
+        private boolean interrupted;
+        // The files on which this round has started, each with the index of the ledger at which it continues.
+        private final Map<Long, Integer> started = new TreeMap<>();
         // Whether anything was copied since the last flush.
         private boolean copied;
         private long bytes;
@@ -381,6 +390,12 @@ final class Compaction {
                 finishCompacted();
                 return;
             }
+            int firstLedger = started.computeIfAbsent(file.number(), number -> 0);
+            if (!entryLog.has(file.number()) || compacted.stream().anyMatch(done -> done.file() == file.number())) {
+                // The file had an earlier turn.
+                loop.execute(() -> guarded(this::nextFile));
+                return;
+            }
             if (entryLog.isOnFailedDisk(file.number())) {
                 skip(file.number(), "its disk has failed");
                 return;
@@ -388,7 +403,7 @@ final class Compaction {
             FileContents known = deleted.get(file.number());
             then(known != null ? loop.completed(known) : contents(file), contents -> {
                 if (contents.complete()) {
-                    copyLedgers(SourceFile.of(contents), 0);
+                    copyLedgers(SourceFile.of(contents), firstLedger);
                 } else {
                     skip(file.number(), "parts of it cannot be read");
                 }
@@ -420,6 +435,9 @@ final class Compaction {
                     then(copying, all -> {
                         if (all) {
                             copyLedgers(file, following);
+                        } else if (interrupted) {
+                            started.put(file.file(), following - 1);
+                            postpone(file.file());
                         } else {
                             skip(file.file(), "not all of ledger %s can be copied".formatted(ledgerId));
                         }
@@ -456,7 +474,61 @@ final class Compaction {
             long[] live = file.runs().getOrDefault(ledgerId, List.of()).stream()
                     .flatMapToLong(run -> Arrays.stream(index.current(run)))
                     .toArray();
-            return CopyForward.run(shard, flusher, urgent, ledgerId, live, loop);
+            return CopyForward.run(
+                    shard,
+                    flusher,
+                    urgent,
+                    request -> shard.loop().adopt(Async.on(loop, () -> pauseCopy(request))),
+                    ledgerId,
+                    live,
+                    loop);
+        }
+
+        /** Clients can keep a copy waiting indefinitely, so it is interrupted for files that need none. */
+        private Promise<Void> pauseCopy(boolean requestFlush) {
+            Promise<Void> flushed = flusher.nextFlush(loop);
+            if (requestFlush) {
+                flusher.request();
+            }
+            return flushed.thenRun(() -> {
+                // If the check fails, the round ends with that failure.
+                interrupted = true;
+                guarded(() -> interrupted = suspended
+                        || urgent
+                        || !compacted.isEmpty()
+                        || !newDeadFiles().isEmpty());
+                if (interrupted) {
+                    throw new CancellationException("other files go first");
+                }
+            });
+        }
+
+        /** Excludes files that hold only notes, because the copies themselves can keep creating those. */
+        private List<ListedFile> newDeadFiles() {
+            Set<Long> withEntries = index.uses().stream()
+                    .filter(use -> use.bytes() > 0)
+                    .map(FileUse::file)
+                    .collect(Collectors.toSet());
+            return deadFiles(Set.of()).stream()
+                    .filter(file -> withEntries.contains(file.number()) && !started.containsKey(file.number()))
+                    .toList();
+        }
+
+        /** Deletes the files that are ready, and then continues with {@code current}. */
+        private void postpone(long current) {
+            interrupted = false;
+            if (!suspended) {
+                entryLog.files().stream()
+                        .filter(file -> file.number() == current)
+                        .forEach(files::push);
+                List<ListedFile> dead = newDeadFiles();
+                for (int i = dead.size() - 1; i >= 0; i--) {
+                    files.push(dead.get(i));
+                }
+            }
+            // The flush that has just ended included all copies.
+            copied = false;
+            verify(new ArrayList<>());
         }
 
         /** Writes a ledger's tombstone again, because older files still hold data of the ledger. */
@@ -570,6 +642,9 @@ final class Compaction {
         }
 
         private void guarded(Runnable step) {
+            if (freed.isDone()) {
+                return;
+            }
             if (closed) {
                 freed.completeExceptionally(new BookieException.Stopped("the store is closed"));
                 return;

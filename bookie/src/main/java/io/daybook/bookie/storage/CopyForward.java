@@ -18,9 +18,12 @@ final class CopyForward {
     /** The number of bytes read and copied at a time. Other tasks of the loop wait during the copy. */
     private static final long PIECE_BYTES = 256 << 10;
 
+    private static final int STALE_READS_MAX = 3;
+
     private final CacheShard shard;
     private final Flusher flusher;
     private final boolean urgent;
+    private final Pause pause;
     private final long ledgerId;
     private final long[] ids;
     private final Promise<Boolean> done;
@@ -31,9 +34,24 @@ final class CopyForward {
     private boolean allReadable = true;
     // When the current read started.
     private long readStartNanos;
+    // The number of consecutive reads that a flush has overtaken.
+    private int staleReads;
+
+    /** The wait of a copy that yields to clients. */
+    interface Pause {
+        /** Completes on the ledger's loop after the next flush, which it can also request. A failure ends the copy. */
+        Promise<Void> untilFlush(boolean request);
+    }
 
     private CopyForward(
-            CacheShard shard, Flusher flusher, boolean urgent, long ledgerId, long[] ids, Promise<Boolean> done) {
+            CacheShard shard,
+            Flusher flusher,
+            boolean urgent,
+            Pause pause,
+            long ledgerId,
+            long[] ids,
+            Promise<Boolean> done) {
+        this.pause = pause;
         this.shard = shard;
         this.flusher = flusher;
         this.urgent = urgent;
@@ -47,9 +65,9 @@ final class CopyForward {
      * copied, or if the ledger has been deleted.
      */
     static Promise<Boolean> run(
-            CacheShard shard, Flusher flusher, boolean urgent, long ledgerId, long[] ids, Loop caller) {
+            CacheShard shard, Flusher flusher, boolean urgent, Pause pause, long ledgerId, long[] ids, Loop caller) {
         Promise<Boolean> done = caller.promise();
-        shard.loop().execute(() -> new CopyForward(shard, flusher, urgent, ledgerId, ids, done).copyState());
+        shard.loop().execute(() -> new CopyForward(shard, flusher, urgent, pause, ledgerId, ids, done).copyState());
         return done;
     }
 
@@ -78,7 +96,7 @@ final class CopyForward {
         } else if (position == ids.length || shard.hasDeletion(ledgerId)) {
             done.complete(allReadable);
         } else if (!urgent && shard.isUnderPressure()) {
-            afterFlush(flusher.nextFlush(shard.loop()));
+            afterFlush(pause.untilFlush(false));
         } else {
             readStartNanos = shard.loop().clock().nanos();
             long epoch = shard.epoch();
@@ -100,29 +118,42 @@ final class CopyForward {
     /** Copies the wanted entries of a block. If a flush or deletion may have made the block stale, reads it again. */
     private void put(FetchedBlock block, long epoch) {
         if (epoch != shard.epoch() || shard.hasDeletion(ledgerId) || shard.isClosed()) {
-            shard.loop().execute(this::copyEntries);
+            if (++staleReads % STALE_READS_MAX == 0) {
+                flushAndContinue();
+            } else {
+                shard.loop().execute(this::copyEntries);
+            }
             return;
         }
+        staleReads = 0;
         while (position < ids.length && ids[position] <= block.last()) {
             int index = block.indexOf(ids[position]);
             if (index >= 0 && !shard.holds(ledgerId, ids[position])) {
                 int start = block.recordEnd(index) - block.length(index);
                 if (!shard.put(ledgerId, ids[position], block.bytes().slice(start, block.length(index)))) {
-                    afterFlush(flusher.flush(shard.loop()));
+                    flushAndContinue();
                     return;
                 }
                 shard.copied(block.length(index));
             }
             position++;
         }
-        long pause = urgent ? 0 : shard.loop().clock().nanos() - readStartNanos;
-        shard.loop().schedule(pause, this::copyEntries);
+        long pauseNanos = urgent ? 0 : shard.loop().clock().nanos() - readStartNanos;
+        shard.loop().schedule(pauseNanos, this::copyEntries);
+    }
+
+    private void flushAndContinue() {
+        if (urgent) {
+            afterFlush(flusher.flush(shard.loop()));
+        } else {
+            afterFlush(pause.untilFlush(true));
+        }
     }
 
     private void afterFlush(Promise<Void> flushed) {
         Futures.whenDone(flushed, shard.loop(), (ignored, failure) -> {
             if (failure != null) {
-                // The disk is full, or the store has been closed.
+                // The disk is full, the store has been closed, or other files go first.
                 done.complete(false);
             } else {
                 copyEntries();

@@ -90,7 +90,8 @@ public final class TieredEntryStore implements EntryStore {
                 ? new AdoptionTarget(
                         directories.get(0),
                         config.fileSizeMax().bytes(),
-                        () -> entryLog.spares().take(config.fileSizeMax().bytes()))
+                        () -> entryLog.spares().take(config.fileSizeMax().bytes()),
+                        () -> loops.flush().execute(entryLog.spares()::clear))
                 : null;
         this.flusher = new Flusher(loops.flush(), disk, entryLog, index, config, onFailure, metrics);
         long incomplete = index.lastIncomplete();

@@ -121,6 +121,16 @@ final class SpareFilesTest {
     }
 
     @Test
+    void deletesFilesWhenAQuotaBlocksTheJournal() {
+        makeSpares();
+        bookie.world.runFor(Duration.ofSeconds(1));
+        bookie.node.disk().fullForNextWrite();
+        bookie.appendNext(2, 1);
+        bookie.world.runFor(Duration.ofMillis(100));
+        assertThat(bookie.spareFiles()).isEmpty();
+    }
+
+    @Test
     void deletesFilesOnRequest() {
         makeSpares();
         assertThat(bookie.metric("daybook.entrylog.spare.bytes")).isGreaterThan(300L * JournaledStore.ENTRY_BYTES);
