@@ -131,4 +131,20 @@
       </exclusions>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <!-- The failover test saturates two cores, so frameworks that start beside it can time out -->
+      <id>kafka</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>kafka</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.processes>1</tests.processes>
+      </properties>
+    </profile>
+  </profiles>
 </project>

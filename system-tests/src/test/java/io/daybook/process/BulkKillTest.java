@@ -49,9 +49,9 @@ class BulkKillTest {
     @Tag("soak")
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void keepsEveryAcknowledgedEntryThroughManyKills() {
-        // A kill takes about four seconds.
+        // A kill takes about ten seconds.
         int kills = NumberProperty.asInt(
-                "daybook.kills", Math.max(20, (int) Soak.share(6).toSeconds() / 4));
+                "daybook.kills", Math.max(20, (int) Soak.share(6).toSeconds() / 10));
         Soak.once("BulkKillTest", seed -> run(seed, kills));
     }
 

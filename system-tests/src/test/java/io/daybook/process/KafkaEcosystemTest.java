@@ -215,7 +215,7 @@ class KafkaEcosystemTest {
         sandbox.produce("flink-in", records.subList(0, 100));
 
         sandbox.start(log, KafkaSandbox.java(classPath, "FlinkCount", sandbox.broker()));
-        Awaiting.until("the job is restored", () -> Files.readString(log).contains("restored 100"));
+        Awaiting.value("the job is restored", () -> Files.readString(log), text -> text.contains("restored 100"));
         sandbox.produce("flink-in", records.subList(100, 200));
 
         List<String> numbered = sandbox.readUntil("flink-out", values -> values.size() >= records.size());
