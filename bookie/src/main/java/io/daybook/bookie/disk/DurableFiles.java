@@ -14,13 +14,18 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Creates directories and replaces small files atomically and durably, so that a power failure can neither undo the
  * change nor leave it half done (R34). Must be used only on its loop.
  */
 public final class DurableFiles {
+    private static final Logger log = LoggerFactory.getLogger(DurableFiles.class);
+
     private final Disk disk;
     private final Loop loop;
     // The directories that this object has created, innermost first.
@@ -29,6 +34,28 @@ public final class DurableFiles {
     public DurableFiles(Disk disk, Loop loop) {
         this.disk = disk;
         this.loop = loop;
+    }
+
+    /**
+     * Runs {@code reuse}, which turns {@code spare} into the file {@code path}. If that fails, deletes both, and runs {@code create}.
+     */
+    public <T> CompletableFuture<T> reuseOrCreate(
+            @Nullable Path spare,
+            Path path,
+            Function<Path, CompletionStage<T>> reuse,
+            Supplier<CompletionStage<T>> create) {
+        if (spare == null) {
+            return create.get().toCompletableFuture();
+        }
+        return reuse.apply(spare).toCompletableFuture().exceptionallyCompose(failure -> {
+            log.warn(
+                    "cannot reuse {}, so a new file is created: {}",
+                    spare,
+                    Futures.cause(failure).toString());
+            return deleteIfExists(disk, spare, loop)
+                    .thenCompose(deleted -> deleteIfExists(disk, path, loop))
+                    .thenCompose(deleted -> create.get());
+        });
     }
 
     /**

@@ -37,7 +37,7 @@ public final class SpareFiles {
     private final Path directory;
     private final Disk disk;
     private final Loop loop;
-    // Oldest first. Whoever removes a file owns it.
+    // Oldest first. The thread that removes a file owns it.
     private final Queue<Spare> spares = new ConcurrentLinkedQueue<>();
     private final ArrayDeque<Long> requestNanos = new ArrayDeque<>();
     private long bytesMin;

@@ -50,6 +50,7 @@ public final class GarbageCollection {
     private boolean started;
     private boolean lowOnSpace;
     private boolean suspended;
+    private boolean compacting;
     // Whether an operator has requested the next round.
     private boolean requested;
 
@@ -98,6 +99,10 @@ public final class GarbageCollection {
     /** Sets whether disk space is low. Rounds then run more often and compact more entry logs. */
     public void setLowOnSpace(boolean low) {
         if (low && !lowOnSpace && started) {
+            if (compacting) {
+                // This joins the current round, which reports the result.
+                store.compact(true, loop);
+            }
             rounds.trigger();
         }
         lowOnSpace = low;
@@ -135,7 +140,7 @@ public final class GarbageCollection {
             return loop.completed(null);
         }
         long startNanos = loop.clock().nanos();
-        boolean aggressive = lowOnSpace;
+
         // A sweep in progress may already have passed the latest tombstones, so a requested round starts its own.
         Promise<Void> search = expedited ? tombstoneSweep.idle().thenCompose(idle -> sweep()) : sweepIfDue();
         return search.thenCompose(swept -> scanIfDue())
@@ -148,7 +153,7 @@ public final class GarbageCollection {
                 .thenCompose(scanned -> expedited && !rounds.isClosed() ? flushDeletions() : loop.completed(null))
                 .thenCompose(flushed -> rounds.isClosed() || suspended
                         ? loop.completed(null)
-                        : compact(aggressive, expedited || requested, startNanos));
+                        : compact(expedited || requested, startNanos));
     }
 
     /**
@@ -181,12 +186,14 @@ public final class GarbageCollection {
         return absenceScan.run();
     }
 
-    private Promise<Void> compact(boolean aggressive, boolean expedited, long roundStartNanos) {
-        Promise<Long> compaction = store.compact(aggressive, loop);
+    private Promise<Void> compact(boolean expedited, long roundStartNanos) {
+        compacting = true;
+        Promise<Long> compaction = store.compact(lowOnSpace, loop);
         if (expedited) {
             store.expediteCompaction();
         }
         return compaction.handle((freedBytes, failure) -> {
+            compacting = false;
             metrics.rounds.record(loop.clock().nanos() - roundStartNanos);
             if (failure != null) {
                 metrics.failures.increment();

@@ -92,25 +92,16 @@ final class BulkFileFactory {
     /** Creates a sparse file without a header, and completes with true, or with false if the disk is full. */
     CompletableFuture<Boolean> create(Path path) {
         AdoptionTarget store = Objects.requireNonNull(target);
-        Path spare = store.spares().get();
-        if (spare == null) {
-            return createNew(path);
-        }
+        return new DurableFiles(disk, loop)
+                .reuseOrCreate(store.spares().get(), path, spare -> reuse(store, spare, path), () -> createNew(path));
+    }
 
+    private CompletableFuture<Boolean> reuse(AdoptionTarget store, Path spare, Path path) {
         return disk.rename(spare, path, loop)
                 .thenCompose(moved -> disk.syncDirectory(store.directory(), loop))
                 .thenCompose(synced ->
                         DurableFiles.with(disk.open(path, Access.READ_WRITE, loop), file -> file.truncate(capacity)))
-                .thenCompose(truncated -> initialize(disk.open(path, Access.READ_WRITE, loop)))
-                .exceptionallyCompose(failure -> {
-                    log.warn(
-                            "cannot reuse {}, so a new file is created: {}",
-                            spare,
-                            Futures.cause(failure).toString());
-                    return DurableFiles.deleteIfExists(disk, spare, loop)
-                            .thenCompose(deleted -> DurableFiles.deleteIfExists(disk, path, loop))
-                            .thenCompose(deleted -> createNew(path));
-                });
+                .thenCompose(truncated -> initialize(disk.open(path, Access.READ_WRITE, loop)));
     }
 
     private CompletableFuture<Boolean> initialize(Promise<DiskFile> opening) {

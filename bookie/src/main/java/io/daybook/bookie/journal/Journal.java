@@ -578,7 +578,7 @@ public final class Journal implements DurableLog {
 
     /**
      * Schedules an idle marker: an empty group whose header records that the previous group was synced. Without the
-     * marker, replay could not tell whether an invalid last group is corrupt or only a torn write (R36).
+     * marker, replay could not distinguish a corrupt last group from a torn write (R36).
      */
     private void scheduleMarker(long delay) {
         if (markerDue && !markerScheduled) {

@@ -150,7 +150,7 @@ final class Compaction {
         }
     }
 
-    /** Makes the current round finish without starting on another file. */
+    /** Makes the current round finish without copying or deleting another file. */
     void suspend() {
         if (running != null) {
             running.suspended = true;
@@ -227,7 +227,9 @@ final class Compaction {
                 index.retire(lost);
             }
             then(dropRetired(entryLog, index), dropped -> {
-                files.addAll(candidates());
+                if (!suspended) {
+                    files.addAll(candidates());
+                }
                 next();
             });
         }
@@ -487,7 +489,7 @@ final class Compaction {
         /** Clients can keep a copy waiting indefinitely, so it is interrupted for files that need none. */
         private Promise<Void> pauseCopy(boolean requestFlush) {
             Promise<Void> flushed = flusher.nextFlush(loop);
-            if (requestFlush) {
+            if (requestFlush || expedited || urgent) {
                 flusher.request();
             }
             return flushed.thenRun(() -> {
@@ -594,7 +596,8 @@ final class Compaction {
         }
 
         private void delete(List<FileContents> empty) {
-            if (empty.isEmpty()) {
+            // An operator may be copying the files, so a suspended round leaves them to a later one.
+            if (empty.isEmpty() || suspended) {
                 next();
                 return;
             }

@@ -457,18 +457,12 @@ public final class Flusher {
             Path spare = heavyLoad && config.directories().size() == 1
                     ? entryLog.spares().take(config.fileSizeMax().bytes())
                     : null;
-            if (spare == null) {
-                return EntryLogWriter.create(disk, path, number, buffer, loop);
-            }
-            return EntryLogWriter.reuse(disk, spare, path, number, buffer, loop).exceptionallyCompose(problem -> {
-                log.warn(
-                        "cannot reuse {}, so a new file is created: {}",
-                        spare,
-                        Futures.cause(problem).toString());
-                return DurableFiles.deleteIfExists(disk, spare, loop)
-                        .thenCompose(deleted -> DurableFiles.deleteIfExists(disk, path, loop))
-                        .thenCompose(deleted -> EntryLogWriter.create(disk, path, number, buffer, loop));
-            });
+            return new DurableFiles(disk, loop)
+                    .reuseOrCreate(
+                            spare,
+                            path,
+                            old -> EntryLogWriter.reuse(disk, old, path, number, buffer, loop),
+                            () -> EntryLogWriter.create(disk, path, number, buffer, loop));
         }
 
         /** Turns a journal file into the entry log {@code number}. If that fails, the flush copies all entries. */

@@ -494,7 +494,7 @@ public final class TieredEntryStore implements EntryStore {
         loops.flush().execute(compaction::expedite);
     }
 
-    /** Makes a running {@link #compact} finish without starting on another file. */
+    /** Makes a running {@link #compact} finish without copying or deleting another file. */
     public void endCompaction() {
         loops.flush().execute(compaction::suspend);
     }

@@ -169,6 +169,26 @@ final class GarbageCollectionTest {
     }
 
     @Test
+    void stopsWaitingForAFlushWhenSpaceRunsLow() {
+        for (long id = 1; id <= 8; id++) {
+            ledgerWithAnEntry(id);
+        }
+        world.runFor(Duration.ofMinutes(2));
+        for (long id = 1; id < 8; id++) {
+            delete(id);
+        }
+        // The first round has copied the remaining ledger by then.
+        world.runFor(Duration.ofMinutes(8).plusSeconds(5));
+        assertThat(size()).isGreaterThan(8 * ENTRY_BYTES);
+
+        node.disk().budget(node.disk().usedBytes() + (100 << 20));
+        world.runFor(Duration.ofSeconds(5));
+
+        assertThat(size()).isBetween((long) ENTRY_BYTES, 2L * ENTRY_BYTES);
+        assertThat(read(8)).isEqualTo(Status.OK);
+    }
+
+    @Test
     void doesNotFlushDeletedLedger() {
         for (long id = 1; id < 12; id++) {
             ledgerWithAnEntry(id);
