@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
@@ -95,8 +96,8 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
     private static String reword(String message) {
         Matcher choice = CHOICE.matcher(message);
         String plain = choice.find()
-                ? choice.replaceFirst(Matcher.quoteReplacement("'%s' is not one of %s"
-                        .formatted(choice.group(2), choice.group(1).toLowerCase(Locale.ROOT))))
+                ? choice.replaceFirst(Matcher.quoteReplacement(
+                        "'%s' is not one of %s".formatted(choice.group(2), choices(choice.group(1)))))
                 : message;
         return plain.replace('\n', ' ')
                 .replaceFirst("^Error: ", "")
@@ -104,6 +105,15 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
                 .replaceFirst("is not an? (int|long)$", "is not a whole number, or is out of range")
                 .replaceFirst("is not a boolean$", "is not true or false")
                 .replaceFirst("is not a double$", "is not a number");
+    }
+
+    /** Picocli lists both the name and the string form of an enum constant. This keeps the one with hyphens. */
+    private static String choices(String listed) {
+        List<String> all = List.of(listed.toLowerCase(Locale.ROOT).split(", ", -1));
+        return all.stream()
+                .filter(name -> !name.contains("_") || !all.contains(name.replace('_', '-')))
+                .distinct()
+                .collect(Collectors.joining(", "));
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** The JVM options of the processes of a comparison. The memory limits are the same for all systems. */
 public final class PeerJvmOptions {
-    // The CPU time of a compiler thread that has exited cannot be told from that of the application.
+    // The CPU time of a compiler thread that has exited cannot be separated from that of the application.
     private static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
 
     /** The options of every server. The memory limits are those of BookKeeper's launcher. */

@@ -36,6 +36,9 @@ public final class SavedRounds {
         this.file = file;
         if (Files.exists(file)) {
             read();
+        } else if (!Files.isDirectory(file.resolveSibling("."))) {
+            throw new IllegalArgumentException(
+                    "the directory of %s does not exist; create it, or choose another file".formatted(file));
         }
         Map<String, Object> heading = Map.of("comparison", comparison);
         if (lines.isEmpty()) {

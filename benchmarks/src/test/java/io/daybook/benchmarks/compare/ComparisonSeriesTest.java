@@ -61,6 +61,13 @@ final class ComparisonSeriesTest {
         assertThat(file).hasContent(content);
     }
 
+    @Test
+    void rejectsAFileInAMissingDirectory(@TempDir Path directory) {
+        Path file = directory.resolve("missing/rounds");
+
+        assertThatThrownBy(() -> new SavedRounds(file, "same")).hasMessageContaining(file + " does not exist");
+    }
+
     /** Returns the numbers of the runs whose results count. */
     private List<Object> run(ComparisonSeries series) throws IOException {
         ComparisonSeries.SystemRun system = rep -> Map.of("run", ++runs);

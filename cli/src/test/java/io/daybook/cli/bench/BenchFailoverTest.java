@@ -1,7 +1,5 @@
 package io.daybook.cli.bench;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.support.ExitCode;
 import java.io.IOException;
@@ -19,7 +17,7 @@ final class BenchFailoverTest {
         failover("--streams 0").assertFailed(ExitCode.USAGE, "streams", "0");
         failover("--only kill-restart,kill-restart").assertFailed(ExitCode.USAGE, "twice");
         failover("--with floor").assertFailed(ExitCode.USAGE, "--with kafka");
-        assertThat(failover("--only flood").code()).isEqualTo(ExitCode.USAGE);
+        failover("--only flood").assertFailed(ExitCode.USAGE, "none, kill, kill-restart, ");
     }
 
     @Test
