@@ -99,7 +99,7 @@ public final class GarbageCollection {
     /** Sets whether disk space is low. Rounds then run more often and compact more entry logs. */
     public void setLowOnSpace(boolean low) {
         if (low && !lowOnSpace && started) {
-            if (compacting) {
+            if (compacting && !suspended) {
                 // This joins the current round, which reports the result.
                 store.compact(true, loop);
             }

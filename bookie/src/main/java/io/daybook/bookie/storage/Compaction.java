@@ -84,7 +84,7 @@ final class Compaction {
     private final Map<Long, FileContents> deleted = new TreeMap<>();
 
     private @Nullable Round running;
-    // Whether the previous round failed because the disk was full.
+    // Whether a round has failed because the disk was full, and no later round has run to its end.
     private boolean diskFull;
     private boolean closed;
 
@@ -121,8 +121,9 @@ final class Compaction {
             running = started;
             Futures.whenDone(started.freed, loop, (freed, failure) -> {
                 running = null;
-                diskFull = failure != null
-                        && (flusher.isBlockedByFullDisk()
+                diskFull = failure == null
+                        ? diskFull && started.suspended
+                        : (flusher.isBlockedByFullDisk()
                                 || failure instanceof DiskFullException
                                 || failure.getCause() instanceof DiskFullException);
                 if (diskFull || started.urgent || started.expedited) {
@@ -278,7 +279,7 @@ final class Compaction {
         }
 
         private void deleteDeadFiles(Set<Long> unflushedDeletions) {
-            ListedFile file = files.poll();
+            ListedFile file = suspended ? null : files.poll();
             if (file == null) {
                 flusher.request();
                 // The deleted files are counted later, when they are removed from the manifest.
@@ -289,7 +290,8 @@ final class Compaction {
             // stack.
             Runnable next = () -> loop.execute(() -> guarded(() -> deleteDeadFiles(unflushedDeletions)));
             then(contents(file), contents -> {
-                if (contents.complete()
+                if (!suspended
+                        && contents.complete()
                         && contents.notes().stream().allMatch(note -> isObsolete(note, file, unflushedDeletions))) {
                     then(deleteWithoutManifest(contents), tried -> next.run());
                 } else {

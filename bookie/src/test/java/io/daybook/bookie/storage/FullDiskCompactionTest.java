@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Promise;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog.Kind;
 import io.daybook.bookie.StoredLedger;
@@ -109,6 +110,22 @@ final class FullDiskCompactionTest {
 
         assertThat(fixture.bytes(1, 1)).isEqualTo(body(1, 1, 1, 2000));
         checkTheRest();
+    }
+
+    @Test
+    void deletesNothingOnceSuspended() {
+        remove();
+        fixture.flush();
+        fillDisk();
+        assertThatThrownBy(() -> fixture.compact(true)).hasMessageContaining("no room");
+
+        Promise<Long> round = fixture.store.compact(true, fixture.node.loop("main"));
+        fixture.store.endCompaction();
+        fixture.world.await(round);
+
+        assertThat(disk.usedBytes()).isEqualTo(size);
+        fixture.compact(true);
+        assertThat(disk.usedBytes()).isLessThan(size - 100_000);
     }
 
     @Test
