@@ -127,7 +127,7 @@
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
-    <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/testing.md -->
+    <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/internals/testing.md -->
     <tests.suites>cli|process|interop|kafka|deploy|soak|benchmark</tests.suites>
     <tests.excluded>cli,process,interop,kafka,deploy,soak,benchmark</tests.excluded>
     <groups />

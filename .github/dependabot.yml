@@ -1,4 +1,4 @@
-# docs/releasing.md lists the suites to run before merging an update of a library whose internals Daybook uses.
+# docs/internals/releasing.md lists the suites to run before merging an update of a library whose internals Daybook uses.
 version: 2
 updates:
   - package-ecosystem: maven

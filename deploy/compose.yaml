@@ -1,6 +1,6 @@
 # A cluster on one machine, with TLS and tokens: ./daybook package && docker compose -f deploy/compose.yaml up --wait
 # The proxy is published at https://localhost:3180, for Kafka clients at localhost:9092, and its console at
-# https://localhost:8080. See docs/install.md.
+# https://localhost:8080. See docs/operate/install.md.
 
 name: daybook
 

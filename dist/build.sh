@@ -191,7 +191,7 @@ write_checksums() (
 )
 
 # A separate build, because packages include native libraries for all platforms, sources and Javadoc. It is
-# reproducible; see docs/releasing.md.
+# reproducible; see docs/internals/releasing.md.
 make_packages() {
     case ${1:-} in
         "") ;;

@@ -1,4 +1,4 @@
-# Sourced by build.sh. Implements `./daybook test`, which docs/testing.md describes.
+# Sourced by build.sh. Implements `./daybook test`, which docs/internals/testing.md describes.
 # shellcheck shell=sh disable=SC2154
 
 all_suites="default cli process interop kafka deploy soak benchmark"

@@ -35,7 +35,7 @@
   <build>
     <resources>
       <resource>
-        <directory>${project.basedir}/../docs</directory>
+        <directory>${project.basedir}/../docs/reference</directory>
         <targetPath>io/daybook/micrometer</targetPath>
         <includes>
           <include>metrics.md</include>

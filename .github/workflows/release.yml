@@ -1,4 +1,4 @@
-# Tests a tag and builds its packages. It publishes nothing; see docs/releasing.md.
+# Tests a tag and builds its packages. It publishes nothing; see docs/internals/releasing.md.
 name: Release
 
 on:

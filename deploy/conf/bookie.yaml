@@ -1,6 +1,6 @@
 # Bookie configuration: daybook bookie start --config bookie.yaml
 #
-# Commented settings (no space after the #) show their default or an example. Reference: docs/configuration.md.
+# Commented settings (no space after the #) show their default or an example. Reference: docs/reference/configuration.md.
 # To see the effective values and their sources: daybook config show bookie.yaml
 
 # Off-heap memory for caches and queues. Allow as much again for the heap, and leave the rest to the page cache.
@@ -14,7 +14,7 @@ bookie:
   # The directory for journal and storage, unless they have their own directories below.
   folder: /var/lib/daybook/bookie
 
-  # The listen address. A non-loopback address requires TLS or unsafe-plaintext; see docs/security.md.
+  # The listen address. A non-loopback address requires TLS or unsafe-plaintext; see docs/operate/security.md.
   #bind: 127.0.0.1
   #unsafe-plaintext: false
   #port: 3181

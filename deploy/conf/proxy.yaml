@@ -1,6 +1,6 @@
 # Proxy configuration: daybook proxy start --config proxy.yaml
 #
-# Commented settings (no space after the #) show their default or an example. Reference: docs/configuration.md.
+# Commented settings (no space after the #) show their default or an example. Reference: docs/reference/configuration.md.
 # To see the effective values and their sources: daybook config show proxy.yaml
 
 metadata:
@@ -8,7 +8,7 @@ metadata:
   uri: zk+hierarchical://127.0.0.1:2181/ledgers
 
 proxy:
-  # The listen address. Before you use a non-loopback address, read docs/proxy-access.md.
+  # The listen address. Before you use a non-loopback address, read docs/operate/proxy-access.md.
   #bind: 127.0.0.1
   #unsafe-plaintext: false
   #port: 3180
@@ -16,7 +16,7 @@ proxy:
   # The host name that other proxies connect to, if it differs from the listen address.
   #advertised: proxy1.example.com
 
-  # The port for Kafka clients, which is off unless it is set. Set it on all proxies or on none. See docs/kafka.md.
+  # The port for Kafka clients, which is off unless it is set. Set it on all proxies or on none. See docs/develop/kafka.md.
   #kafka: {port: 9092}
 
   # The rate limit for each caller, in bytes per second. 0B means no limit.

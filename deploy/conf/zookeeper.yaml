@@ -1,9 +1,9 @@
 # ZooKeeper configuration: daybook zookeeper --config zookeeper.yaml
 #
-# Commented settings (no space after the #) show their default or an example. Reference: docs/configuration.md.
+# Commented settings (no space after the #) show their default or an example. Reference: docs/reference/configuration.md.
 # To see the effective values and their sources: daybook config show zookeeper.yaml
 #
-# As shipped, this file runs a standalone server on loopback. docs/zookeeper.md describes how to run an ensemble.
+# As shipped, this file runs a standalone server on loopback. docs/operate/zookeeper.md describes how to run an ensemble.
 
 zookeeper:
   # The data directory. A relative path starts at the working directory, which is /var/lib/daybook under systemd.

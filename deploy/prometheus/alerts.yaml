@@ -1,4 +1,4 @@
-# Alerts that need an operator. Each has a summary and an action; docs/metrics.md lists them. Name this file in
+# Alerts that need an operator. Each has a summary and an action; docs/reference/metrics.md lists them. Name this file in
 # `rule_files`, and use the job names of prometheus.yaml: daybook (the bookies), daybook-proxy, daybook-janitor and
 # daybook-zookeeper. The rules assume one cluster per Prometheus, and a scrape interval of at most one minute.
 groups:
@@ -60,7 +60,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found acknowledged entries that no bookie has"
-          action: Its log names the ledger. Keep the disks of failed bookies, and follow docs/repair.md.
+          action: Its log names the ledger. Keep the disks of failed bookies, and follow docs/operate/repair.md.
 
       - alert: DaybookNobodyAudits
         expr: sum(daybook_repair_auditor) == 0
@@ -344,7 +344,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No ZooKeeper server is serving, so streams cannot be opened, and open writers stop when their lease ends
-          action: Start the members that are down, and check the network between them. See docs/zookeeper.md.
+          action: Start the members that are down, and check the network between them. See docs/operate/zookeeper.md.
 
       - alert: DaybookZooKeeperFollowerMissing
         expr: daybook_zookeeper_members - 1 - daybook_zookeeper_followers_synced > 0 and daybook_zookeeper_leader == 1

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md. The settings of Daybook itself are listed in docs/configuration.md.
+# See docs/operate/kubernetes.md. The settings of Daybook itself are listed in docs/reference/configuration.md.
 
 # The image built from deploy/Dockerfile. If empty, `daybook` with the chart's appVersion as the tag.
 image: ""

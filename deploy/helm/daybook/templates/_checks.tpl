@@ -56,7 +56,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "daybook.name" (list . "zookeeper")) }}
 {{- $members := dig "metadata" "annotations" "daybook.io/members" "" . }}
 {{- if and $members (not $values.metadata) (ne $members (toString $values.zookeeper.replicas)) }}
-{{- fail (printf "the ensemble has %s members, and resizing it could lose metadata; set zookeeper.replicas=%s, and see docs/kubernetes.md" $members $members) }}
+{{- fail (printf "the ensemble has %s members, and resizing it could lose metadata; set zookeeper.replicas=%s, and see docs/operate/kubernetes.md" $members $members) }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -83,6 +83,6 @@
 {{- $missing = append $missing "the ZooKeeper password: set credentials.secret to a Secret with the line USER:PASSWORD" }}
 {{- end }}
 {{- if $missing }}
-{{- fail (printf "a secure cluster needs these values (see docs/kubernetes.md):\n- %s\nTo run without TLS, or to upgrade a release that does, set unsafePlaintext=true." (join "\n- " $missing)) }}
+{{- fail (printf "a secure cluster needs these values (see docs/operate/kubernetes.md):\n- %s\nTo run without TLS, or to upgrade a release that does, set unsafePlaintext=true." (join "\n- " $missing)) }}
 {{- end }}
 {{- end }}

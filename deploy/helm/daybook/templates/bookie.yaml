@@ -48,7 +48,7 @@ spec:
             - |
               {{- if .Values.bookie.zoneAware }}
               if [ -z "$ZONE" ]; then
-                echo "bookie.zoneAware needs the label topology.kubernetes.io/zone on this pod (docs/kubernetes.md)" >&2
+                echo "bookie.zoneAware needs the label topology.kubernetes.io/zone on this pod (docs/operate/kubernetes.md)" >&2
                 exit 1
               fi
               {{- end }}
@@ -61,7 +61,7 @@ spec:
                 exit
               fi
               {{- end }}
-              echo "waiting for the cluster's metadata; if ZooKeeper has lost it, restore a backup (docs/kubernetes.md)"
+              echo "waiting for the cluster's metadata; if ZooKeeper has lost it, restore a backup (docs/operate/kubernetes.md)"
               {{ include "daybook.awaitCluster" . }}
           {{- include "daybook.commandEnv" $bookie | nindent 10 }}
             {{- if .Values.bookie.zoneAware }}

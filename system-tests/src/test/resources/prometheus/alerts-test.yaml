@@ -113,18 +113,18 @@ tests:
           - exp_labels: {instance: b1, severity: critical}
             exp_annotations:
               summary: "b1 has found acknowledged entries that no bookie has"
-              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/repair.md."
+              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/operate/repair.md."
       - alertname: DaybookEntriesLost
         eval_time: 25m
         exp_alerts:
           - exp_labels: {instance: b1, severity: critical}
             exp_annotations:
               summary: "b1 has found acknowledged entries that no bookie has"
-              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/repair.md."
+              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/operate/repair.md."
           - exp_labels: {instance: p1, severity: critical}
             exp_annotations:
               summary: "p1 has found acknowledged entries that no bookie has"
-              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/repair.md."
+              action: "Its log names the ledger. Keep the disks of failed bookies, and follow docs/operate/repair.md."
 
   - name: the auditor stops
     interval: 1m
@@ -609,7 +609,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: "No ZooKeeper server is serving, so streams cannot be opened, and open writers stop when their lease ends"
-              action: "Start the members that are down, and check the network between them. See docs/zookeeper.md."
+              action: "Start the members that are down, and check the network between them. See docs/operate/zookeeper.md."
       - alertname: DaybookZooKeeperDown
         eval_time: 25m
         exp_alerts:

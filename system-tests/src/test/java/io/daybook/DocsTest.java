@@ -51,7 +51,7 @@ final class DocsTest {
         Map<String, TreeSet<String>> classes = mainClasses();
         List<String> missing = new ArrayList<>();
 
-        for (String name : quoted(page("architecture.md"))) {
+        for (String name : quoted(page("internals/architecture.md"))) {
             int dot = name.lastIndexOf('.');
             TreeSet<String> packages = classes.getOrDefault(name.substring(dot + 1), new TreeSet<>());
             if (dot < 0 ? packages.isEmpty() : !packages.contains("io.daybook." + name.substring(0, dot))) {
@@ -60,7 +60,7 @@ final class DocsTest {
         }
 
         assertThat(missing)
-                .as("classes that docs/architecture.md names but that do not exist")
+                .as("classes that docs/internals/architecture.md names but that do not exist")
                 .isEmpty();
     }
 
@@ -68,14 +68,14 @@ final class DocsTest {
 
     @Test
     void everyCitedRuleIsDocumented() throws IOException {
-        assertThat(citedButUndocumented(RULE, "protocol.md"))
-                .as("cited in the sources, without a row in docs/protocol.md")
+        assertThat(citedButUndocumented(RULE, "internals/protocol.md"))
+                .as("cited in the sources, without a row in docs/internals/protocol.md")
                 .isEmpty();
     }
 
     // ---- settings
 
-    /** One row of a table in docs/configuration.md. */
+    /** One row of a table in docs/reference/configuration.md. */
     private record SettingRow(String description, String defaultValue, String range) {}
 
     @Test
@@ -84,7 +84,7 @@ final class DocsTest {
         List<ConfigSetting> settings = readSettings(Map.of()).settings();
 
         assertThat(rows.keySet())
-                .as("the settings in docs/configuration.md")
+                .as("the settings in docs/reference/configuration.md")
                 .containsExactlyInAnyOrderElementsOf(
                         settings.stream().map(ConfigSetting::path).toList());
         for (ConfigSetting setting : settings) {
@@ -150,14 +150,17 @@ final class DocsTest {
 
     private static Map<String, SettingRow> settingRows() throws IOException {
         Map<String, SettingRow> rows = new LinkedHashMap<>();
-        page("configuration.md").lines().filter(line -> line.startsWith("| `")).forEach(line -> {
-            String[] cells = line.substring(1).split("\\|");
-            assertThat(cells).as(line).hasSize(5);
-            SettingRow row = new SettingRow(cells[1].strip(), cells[2].strip(), cells[3].strip());
-            assertThat(rows.put(cells[0].strip().replace("`", ""), row))
-                    .as("an earlier row for %s", cells[0])
-                    .isNull();
-        });
+        page("reference/configuration.md")
+                .lines()
+                .filter(line -> line.startsWith("| `"))
+                .forEach(line -> {
+                    String[] cells = line.substring(1).split("\\|");
+                    assertThat(cells).as(line).hasSize(5);
+                    SettingRow row = new SettingRow(cells[1].strip(), cells[2].strip(), cells[3].strip());
+                    assertThat(rows.put(cells[0].strip().replace("`", ""), row))
+                            .as("an earlier row for %s", cells[0])
+                            .isNull();
+                });
         return rows;
     }
 
@@ -173,14 +176,17 @@ final class DocsTest {
             }
         }
         TreeSet<String> documented = new TreeSet<>();
-        page("metrics.md").lines().filter(line -> line.startsWith("| `")).forEach(line -> {
-            Matcher name = METRIC_CELL.matcher(line.substring(0, line.indexOf(" | ")));
-            while (name.find()) {
-                documented.add(name.group(1));
-            }
-        });
+        page("reference/metrics.md")
+                .lines()
+                .filter(line -> line.startsWith("| `"))
+                .forEach(line -> {
+                    Matcher name = METRIC_CELL.matcher(line.substring(0, line.indexOf(" | ")));
+                    while (name.find()) {
+                        documented.add(name.group(1));
+                    }
+                });
 
-        assertThat(documented).as("the metrics in docs/metrics.md").isEqualTo(registered);
+        assertThat(documented).as("the metrics in docs/reference/metrics.md").isEqualTo(registered);
     }
 
     // ---- links

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes and reads backup files one item at a time. The format is described in docs/formats/backup.md. */
+/** Writes and reads backup files one item at a time. The format is described in docs/internals/formats/backup.md. */
 public final class BackupFormat {
     private static final Logger LOG = LoggerFactory.getLogger(BackupFormat.class);
     private static final byte[] MAGIC = "DYBACKUP".getBytes(US_ASCII);

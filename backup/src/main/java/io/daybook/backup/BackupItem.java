@@ -1,7 +1,7 @@
 package io.daybook.backup;
 
 /**
- * One item of a backup file; see docs/formats/backup.md.
+ * One item of a backup file; see docs/internals/formats/backup.md.
  *
  * @param path the absolute path of a node, or empty for the header and the trailer
  * @param data the content, which must not be modified

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class BackupFormatTest {
     private static final int PREFIX_BYTES = 9;
 
-    /** The example in docs/formats/backup.md. */
+    /** The example in docs/internals/formats/backup.md. */
     private static final byte[] GOLDEN = HexFormat.of()
             .parseHex(
                     "44594241434b5550011f8b0800000000000203636080007743aec4e41cdbb4c49ce254ae8cccf48cd4e212dd9cd494f4d422"

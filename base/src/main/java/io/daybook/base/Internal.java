@@ -14,7 +14,7 @@ import java.lang.annotation.Target;
  * releases keep working. Anything else that is annotated, including members that were added to a frozen type later, may
  * change or be removed in any release.
  *
- * <p>A type without this annotation is not necessarily API. The API is defined in docs/compatibility.md.
+ * <p>A type without this annotation is not necessarily API. The API is defined in docs/reference/compatibility.md.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

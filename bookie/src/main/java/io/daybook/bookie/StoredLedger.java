@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that a bookie stores for a ledger besides its entries. The byte arrays must not be modified.
  *
- * @param masterKey the key record (see docs/formats/entry.md), which is created on first use of the ledger; null before
+ * @param masterKey the key record (see docs/internals/formats/entry.md), which is created on first use of the ledger;
+ * null before
  *     that
  * @param fenced whether the ledger is fenced, so that only recovery adds are accepted (R24, R26)
  * @param suspect whether this bookie may have lost entries or the fence, so that a missing entry proves nothing (R81)

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows the steps of docs/proxy-access.md. */
+/** Follows the steps of docs/operate/proxy-access.md. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @Tag("cli")
 class AccessCommandsTest {

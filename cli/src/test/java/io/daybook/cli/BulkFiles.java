@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lets tests provoke and recognize bulk files. They are recognized by their header, which docs/formats/journal.md
- * describes and which an adopted entry log keeps.
+ * Lets tests provoke and recognize bulk files. They are recognized by their header, which
+ * docs/internals/formats/journal.md describes and which an adopted entry log keeps.
  */
 public final class BulkFiles {
     // "DBJF" in ASCII.

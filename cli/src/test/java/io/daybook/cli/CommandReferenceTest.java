@@ -27,11 +27,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Generates docs/commands.md from the picocli model, and checks that the page is current. The page's introduction, up
- * to {@link #MARKER}, is written by hand. With {@code -Dpages.update=true} the test rewrites the rest.
+ * Generates docs/reference/commands.md from the picocli model, and checks that the page is current. The page's
+ * introduction, up to {@link #MARKER}, is written by hand. With {@code -Dpages.update=true} the test rewrites the rest.
  */
 final class CommandReferenceTest {
-    private static final Path PAGE = Path.of("../docs/commands.md");
+    private static final Path PAGE = Path.of("../docs/reference/commands.md");
     private static final String REGENERATE =
             "mvn -B -Dquick -pl cli -am package -Dtest=CommandReferenceTest -Dpages.update=true";
     private static final String MARKER =
@@ -59,7 +59,7 @@ final class CommandReferenceTest {
         }
 
         assertThat(Files.readString(PAGE).lines().toList())
-                .as("docs/commands.md; regenerate it with: " + REGENERATE)
+                .as("docs/reference/commands.md; regenerate it with: " + REGENERATE)
                 .containsExactlyElementsOf(expected.lines().toList());
     }
 

@@ -256,7 +256,7 @@ public interface LedgerClient extends AutoCloseable {
     }
 
     /**
-     * Returns this client's metrics, which are described in docs/metrics.md. They include
+     * Returns this client's metrics, which are described in docs/reference/metrics.md. They include
      * {@code daybook.client.read.damaged}, the number of replicas that failed digest verification, and
      * {@code daybook.client.read.lost}, the number of reads of confirmed entries that no bookie has.
      */

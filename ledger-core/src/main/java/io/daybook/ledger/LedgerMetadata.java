@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata of a ledger, as stored in ZooKeeper. Instances are immutable; the {@code with…} methods return a
- * modified copy and do not write to the store. The format is described in docs/formats/metadata.md.
+ * modified copy and do not write to the store. The format is described in docs/internals/formats/metadata.md.
  *
  * @param replication the ensemble size and quorums, fixed at creation
  * @param digestType the checksum of the entries, fixed at creation

@@ -10,8 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Provides the description of each metric. The descriptions are the table rows of docs/metrics.md, which the build
- * packages as a resource next to this class.
+ * Provides the description of each metric. The descriptions are the table rows of docs/reference/metrics.md, which the
+ * build packages as a resource next to this class.
  */
 final class MetricDescriptions {
     private static final String PAGE = "metrics.md";

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 
 /**
  * The watched metadata with which a proxy serves the streams in use without requests to the metadata store, and the
- * events that keep other caches current. The rules are in docs/proxy.md.
+ * events that keep other caches current. The rules are in docs/operate/proxy.md.
  *
  * <p>Thread safety: thread-safe.
  *

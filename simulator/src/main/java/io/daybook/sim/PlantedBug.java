@@ -26,7 +26,7 @@ import java.util.Objects;
  *
  * @param scenario the scenario that must find the bug, or a placeholder such as {@code unit} if only tests use the bug
  * @param name the bug's identifier, such as {@code FENCE_IN_MEMORY}
- * @param rules the numbers of the rules in docs/protocol.md that the bug violates
+ * @param rules the numbers of the rules in docs/internals/protocol.md that the bug violates
  * @param description a short description of the bug
  */
 public record PlantedBug(String scenario, String name, String rules, String description, List<Change> changes) {

@@ -6,8 +6,8 @@ import java.time.Duration;
  * Gives the searches of the soak suite their seeds and their time.
  *
  * <p>{@code ./daybook test --suite soak} sets the properties {@code daybook.seed} and {@code daybook.soak.seconds}. Each
- * search takes a percentage of that duration; docs/testing.md lists the shares. Without a duration, a search tries one
- * seed.
+ * search takes a percentage of that duration; docs/internals/testing.md lists the shares. Without a duration, a search
+ * tries one seed.
  */
 public final class Soak {
     // Seconds since the epoch, with a million seeds for each.

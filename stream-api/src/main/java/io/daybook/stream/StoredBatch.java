@@ -5,7 +5,7 @@ package io.daybook.stream;
  *
  * @param firstOffset the offset of the first record
  * @param count the number of records
- * @param bytes the batch, in the format of docs/formats/batch.md; must not be modified
+ * @param bytes the batch, in the format of docs/internals/formats/batch.md; must not be modified
  * @see ReaderOptions#withStored
  */
 public record StoredBatch(long firstOffset, int count, byte[] bytes) {

@@ -61,7 +61,7 @@ class MonitoringTest {
                         test -> !((List<?>) test.get("exp_alerts")).isEmpty(),
                         Collectors.mapping(test -> test.get("alertname"), Collectors.toSet())));
         Set<Object> documented = Pattern.compile("\\bDaybook[A-Z]\\w+")
-                .matcher(Files.readString(Path.of("..", "docs", "metrics.md")))
+                .matcher(Files.readString(Path.of("..", "docs", "reference", "metrics.md")))
                 .results()
                 .map(MatchResult::group)
                 .collect(Collectors.toSet());

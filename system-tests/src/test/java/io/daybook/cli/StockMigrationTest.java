@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Migrates a cluster from BookKeeper to Daybook and back, one bookie at a time as docs/operations.md describes, while a
- * BookKeeper client writes and reads.
+ * Migrates a cluster from BookKeeper to Daybook and back, one bookie at a time as docs/migrate/bookkeeper.md describes,
+ * while a BookKeeper client writes and reads.
  */
 @Tag("interop")
 @Timeout(600)

@@ -13,8 +13,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Compares Java types with two lists, by the rules of docs/compatibility.md: the API types, and the frozen types, which
- * are internal but must keep working.
+ * Compares Java types with two lists, by the rules of docs/reference/compatibility.md: the API types, and the frozen
+ * types, which are internal but must keep working.
  */
 final class ApiGuard {
     private static final Pattern CONFIGURATION = Pattern.compile(".*(Config|Options|Settings|Limits|Retention)");

@@ -40,7 +40,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Checks the promises of docs/compatibility.md against three lists.
+ * Checks the promises of docs/reference/compatibility.md against three lists.
  *
  * <p>{@code promises.txt} has the API types, the commands with their options, the settings with their bounds, the exit
  * codes, the gRPC calls and the metrics. Lines are only added; a line may be edited to accept more, such as a wider
@@ -156,7 +156,7 @@ final class PromisesTest {
     void noNewApiSignatureMentionsAnInternalType() {
         assertThat(guard.leaks().missingFrom(knownLeaks))
                 .as("API signatures that mention an internal type: use an API type instead, or mark the member "
-                        + "@Internal (see docs/compatibility.md)")
+                        + "@Internal (see docs/reference/compatibility.md)")
                 .isEmpty();
     }
 
@@ -199,7 +199,7 @@ final class PromisesTest {
     void noConfigurationGainsAPublicConstructor() {
         assertThat(guard.extraConstructors(CONSTRUCTORS))
                 .as("configurations grow through their builders: mark the canonical constructor @Internal and add no "
-                        + "other (see docs/compatibility.md)")
+                        + "other (see docs/reference/compatibility.md)")
                 .isEmpty();
     }
 
@@ -277,7 +277,7 @@ final class PromisesTest {
 
     /** Collects the metrics from the manual, which {@code DocsTest} compares with the sources. */
     private static void collectMetrics() throws IOException {
-        Matcher row = METERS.matcher(Files.readString(Path.of("..", "docs", "metrics.md")));
+        Matcher row = METERS.matcher(Files.readString(Path.of("..", "docs", "reference", "metrics.md")));
         while (row.find()) {
             Matcher name = METER.matcher(row.group(1));
             while (name.find()) {

@@ -226,7 +226,7 @@ class ChartProcessTest {
 
     private static String commandsInManual(String containing) throws IOException {
         Matcher block = Pattern.compile("```sh\n([^`]*%s[^`]*)```".formatted(Pattern.quote(containing)))
-                .matcher(Files.readString(Path.of("../docs/kubernetes.md")));
+                .matcher(Files.readString(Path.of("../docs/operate/kubernetes.md")));
         assertThat(block.find()).isTrue();
         return block.group(1);
     }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows the procedure for a failed disk in docs/repair.md, on a bookie with two storage directories. */
+/** Follows the procedure for a failed disk in docs/operate/repair.md, on a bookie with two storage directories. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("process")
 class DeadDiskProcessTest {
@@ -165,7 +165,7 @@ class DeadDiskProcessTest {
     }
 
     private static List<String> documentedCommand(Path config) throws Exception {
-        Path page = Path.of("docs/repair.md");
+        Path page = Path.of("docs/operate/repair.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher command = Pattern.compile("## When a disk dies.*?\n {4}\\./daybook ([^\n]+)\n", Pattern.DOTALL)
                 .matcher(text);

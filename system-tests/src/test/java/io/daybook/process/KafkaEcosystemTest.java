@@ -55,7 +55,7 @@ class KafkaEcosystemTest {
         String daybook = String.join(
                 " ", KafkaSandbox.java("'" + System.getProperty("java.class.path") + "'", ProgramInfo.MAIN_CLASS));
         List<MatchResult> steps = Pattern.compile("(?m)^ {4}\\$ (.*)\n((?: {4}[^$].*\n)*)")
-                .matcher(Files.readString(Path.of("../docs/tutorials/10-kafka-clients.md")))
+                .matcher(Files.readString(Path.of("../docs/learn/tutorials/10-kafka-clients.md")))
                 .results()
                 .toList();
 

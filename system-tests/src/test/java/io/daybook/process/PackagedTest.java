@@ -56,7 +56,7 @@ class PackagedTest {
         assertThat(ran.output()).containsPattern("DisableAttachMechanism += true");
     }
 
-    /** Runs the commands of docs/install.md, but on free ports, and waits for each server's ready line. */
+    /** Runs the commands of docs/operate/install.md, but on free ports, and waits for each server's ready line. */
     @Test
     @Tag("deploy")
     void installGuideProducesWorkingCluster() throws Exception {
@@ -69,7 +69,7 @@ class PackagedTest {
                 """.formatted(ROOT.toRealPath(), COMMIT, COMMIT_TIME.getEpochSecond()));
         assertThat(built.code()).as(built.errors()).isZero();
         Matcher manual = Pattern.compile("## From the archive\n.*?\n((?: {4}[^\n]*\n)+)", Pattern.DOTALL)
-                .matcher(Files.readString(ROOT.resolve("docs/install.md")));
+                .matcher(Files.readString(ROOT.resolve("docs/operate/install.md")));
         assertThat(manual.find()).isTrue();
         String commands = manual.group(1)
                 .replaceAll("(?m)^ {4}(.*) &$", "start $1")
@@ -163,7 +163,7 @@ class PackagedTest {
         List<String> loaded = ran.output().lines().toList();
 
         assertThat(loaded.stream().filter(name -> !listed.contains(name)))
-                .as("classes that classes.list lacks; docs/releasing.md says how to update it")
+                .as("classes that classes.list lacks; docs/internals/releasing.md says how to update it")
                 .hasSizeLessThan(loaded.size() / 10);
     }
 

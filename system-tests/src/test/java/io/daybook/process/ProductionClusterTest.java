@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sets up the cluster of docs/production.md with the commands of that page, on hosts that are network namespaces. Under
- * {@link FailoverLoad}, each host in turn loses power, and is then partitioned from the other hosts while the application
- * can still reach it.
+ * Sets up the cluster of docs/operate/production.md with the commands of that page, on hosts that are network
+ * namespaces. Under {@link FailoverLoad}, each host in turn loses power, and is then partitioned from the other hosts
+ * while the application can still reach it.
  *
  * <p>The test builds the archive, unless the property {@code daybook.archive} names one.
  */
@@ -139,8 +139,8 @@ class ProductionClusterTest {
 
     /** Returns the code blocks of the manual's section with the number {@code step}. */
     private static List<String> scripts(int step) throws IOException {
-        String section = Stream.of(
-                        Files.readString(ROOT.resolve("docs/production.md")).split("\n## ", -1))
+        String section = Stream.of(Files.readString(ROOT.resolve("docs/operate/production.md"))
+                        .split("\n## ", -1))
                 .filter(text -> text.startsWith(step + ". "))
                 .findFirst()
                 .orElseThrow();

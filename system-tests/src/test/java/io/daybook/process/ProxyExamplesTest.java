@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the Python and JavaScript examples of docs/http.md, if their interpreters are installed. */
+/** Runs the Python and JavaScript examples of docs/develop/http.md, if their interpreters are installed. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("interop")
 class ProxyExamplesTest {
@@ -50,7 +50,7 @@ class ProxyExamplesTest {
     @CsvSource({"python, python3", "js, node"})
     void runs(String language, String interpreter) throws Exception {
         Programs.require(Programs.installed(interpreter) != null, interpreter + " is not installed");
-        Path page = Path.of("docs/http.md");
+        Path page = Path.of("docs/develop/http.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher example = Pattern.compile("```" + language + "\\n(.*?)```", Pattern.DOTALL)
                 .matcher(text);

@@ -36,9 +36,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades ZooKeeper, three bookies and two proxies from an earlier release by the steps of docs/upgrade.md, and then
- * rolls the proxies and ZooKeeper back. Clients of both releases append all the time. No append may fail, and every
- * record must be stored once and in order.
+ * Upgrades ZooKeeper, three bookies and two proxies from an earlier release by the steps of docs/operate/upgrade.md,
+ * and then rolls the proxies and ZooKeeper back. Clients of both releases append all the time. No append may fail, and
+ * every record must be stored once and in order.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Tag("interop")

@@ -174,7 +174,7 @@ class StockToolsTest {
     void eventSourceFollowsThroughNginxWithTlsAcrossAProxyRestart() throws Exception {
         String nginx = Programs.fetched("nginx", "nginx");
         Path home = Files.createDirectories(directory.resolve("web"));
-        String manual = Files.readString(ROOT.resolve("docs/http-events.md"));
+        String manual = Files.readString(ROOT.resolve("docs/develop/http.md"));
         List<Integer> ports = TestPorts.reserve(3);
         String origin = "http://localhost:" + ports.get(0);
         String withRecipe = "https://localhost:" + ports.get(1) + "/v1/streams/followed";

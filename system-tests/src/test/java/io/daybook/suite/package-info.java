@@ -1,4 +1,4 @@
-/** Rules for the test suite itself, as docs/testing.md describes them. */
+/** Rules for the test suite itself, as docs/internals/testing.md describes them. */
 @NullMarked
 package io.daybook.suite;
 

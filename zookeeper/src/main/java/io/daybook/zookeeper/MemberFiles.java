@@ -47,7 +47,7 @@ final class MemberFiles {
     void claimStandalone() throws IOException {
         if (Files.exists(myId)) {
             throw new MetadataServerException.Refused(
-                    "%s belongs to member %s of a ZooKeeper ensemble; set zookeeper.id and zookeeper.servers. If the other members are permanently lost, see 'Recovering from the loss of a majority' in docs/zookeeper.md"
+                    "%s belongs to member %s of a ZooKeeper ensemble; set zookeeper.id and zookeeper.servers. If the other members are permanently lost, see 'Recovering from the loss of a majority' in docs/operate/zookeeper.md"
                             .formatted(directory, Files.readString(myId).strip()));
         }
         if (Files.exists(members) || Files.exists(directory.resolve("data/version-2/acceptedEpoch"))) {

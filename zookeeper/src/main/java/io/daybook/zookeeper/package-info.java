@@ -5,7 +5,7 @@
  * {@link io.daybook.zookeeper.ZooKeeperConfig} describes: a {@code StandaloneServer} or an
  * {@code EnsembleMember}. {@code GuardedElection} and {@code MemberFiles} prevent the loss of data when members are
  * added or replaced. {@code ClientPort} and {@code QuorumTls} add TLS. The procedures for operators are in
- * docs/zookeeper.md.
+ * docs/operate/zookeeper.md.
  */
 @NullMarked
 package io.daybook.zookeeper;

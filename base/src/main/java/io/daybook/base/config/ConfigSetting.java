@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes a setting that a component has read. It corresponds to one line of {@code config show} and of
- * docs/configuration.md. All values are formatted as they would be written in the configuration file.
+ * docs/reference/configuration.md. All values are formatted as they would be written in the configuration file.
  *
  * @param path the full key, such as {@code bookie.journal.group-size-max}
  * @param kind the type of the value, such as {@code size}

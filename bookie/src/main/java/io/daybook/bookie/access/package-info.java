@@ -6,7 +6,7 @@
  * {@link io.daybook.bookie.access.AuthProvider} is the plug-in interface for authentication without certificates.
  * Denied requests go to the {@link io.daybook.base.audit.AuditLog}.
  *
- * <p>This package does not handle connections; {@code bookie.server} enforces the rules. See docs/security.md.
+ * <p>This package does not handle connections; {@code bookie.server} enforces the rules. See docs/operate/security.md.
  */
 @NullMarked
 package io.daybook.bookie.access;

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes entry log files. A file consists of data blocks, footer blocks, zero padding and a 64-byte
- * trailer. In a file that was adopted from the journal, these parts follow the journal's data. Numbers are big-endian. See docs/formats/entry-log.md for the grammar and an example.
+ * trailer. In a file that was adopted from the journal, these parts follow the journal's data. Numbers are big-endian.
+ * See docs/internals/formats/entry-log.md for the grammar and an example.
  *
  * <p>Each block header contains the file number and offset of the block. A misdirected write, or stale data from
  * another file, is therefore never accepted as valid.

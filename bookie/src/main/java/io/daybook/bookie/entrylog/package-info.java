@@ -7,7 +7,7 @@
  * {@link io.daybook.bookie.entrylog.EntryLog} manages the set of files and their manifest.
  *
  * <p>Files are written on the flush loop, and read on the loop that opened them. This package does not depend on the
- * caches or the index. The format is described in docs/formats/entry-log.md.
+ * caches or the index. The format is described in docs/internals/formats/entry-log.md.
  */
 @NullMarked
 package io.daybook.bookie.entrylog;

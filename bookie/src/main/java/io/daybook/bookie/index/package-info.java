@@ -6,7 +6,7 @@
  * ({@link io.daybook.bookie.index.RocksRows}) and a map in the simulator. One contract test covers both.
  *
  * <p>Lookups run on loops that may block, and one loop performs all updates. The format is described in
- * docs/formats/index.md.
+ * docs/internals/formats/index.md.
  */
 @NullMarked
 package io.daybook.bookie.index;

@@ -6,7 +6,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes and decodes journal files and the mark file. See docs/formats/journal.md. Numbers are big-endian.
+ * Encodes and decodes journal files and the mark file. See docs/internals/formats/journal.md. Numbers are big-endian.
  *
  * <p>The checksums of groups and records are XORed with a mask that is derived from the file number and a random salt.
  * As a result, neither stale data in a recycled file nor a payload crafted by a client can be mistaken for a valid

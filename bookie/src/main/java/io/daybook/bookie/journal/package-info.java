@@ -6,8 +6,8 @@
  * {@link io.daybook.bookie.journal.JournalReplay} reads the journal at startup.
  *
  * <p>Each journal has one loop that writes records and a second loop that prepares files. Any loop may append. This
- * package does not depend on ledger state or networking. The format is described in docs/formats/journal.md and
- * implemented by {@code JournalFormat}.
+ * package does not depend on ledger state or networking. The format is described in docs/internals/formats/journal.md
+ * and implemented by {@code JournalFormat}.
  */
 @NullMarked
 package io.daybook.bookie.journal;

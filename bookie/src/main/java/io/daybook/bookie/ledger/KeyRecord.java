@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored form of a ledger's master key. It contains a hash, which is enough to verify a request, and never the key
- * itself (R115). The format is described in docs/formats/entry.md.
+ * itself (R115). The format is described in docs/internals/formats/entry.md.
  *
  * @param digest the ledger's digest type, or null if it was not available from the metadata
  * @param verifier a hash of the ledger id and the key, which must not be modified

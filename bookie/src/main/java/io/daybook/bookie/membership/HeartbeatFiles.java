@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores the last heartbeat of a bookie in each of its storage directories. A file has two slots that are overwritten
  * alternately, so a crash leaves at least one slot readable, and a full disk does not prevent a write. The format is
- * described in docs/formats/metadata.md.
+ * described in docs/internals/formats/metadata.md.
  *
  * <p>A directory that fails is skipped, because the bookie must keep running without it. Its file then becomes
  * outdated, which can hide a restore of the metadata but never causes a false alarm.

@@ -253,7 +253,7 @@ final class IdentityCheck {
             String owner =
                     directoryContents.owner() == null ? "an unknown bookie" : "bookie " + directoryContents.owner();
             throw refused(
-                    "directory %s belongs to %s, but this cluster has no bookie %s: the directory is from another cluster, or bookie.id is wrong; if ZooKeeper has lost its data, keep the directory and see docs/metadata-restore.md; otherwise correct the metadata URI, or empty the directory, or start the bookie that it belongs to"
+                    "directory %s belongs to %s, but this cluster has no bookie %s: the directory is from another cluster, or bookie.id is wrong; if ZooKeeper has lost its data, keep the directory and see docs/operate/backup.md; otherwise correct the metadata URI, or empty the directory, or start the bookie that it belongs to"
                             .formatted(directoryContents.directory(), owner, bookie),
                     configured ? startWithoutIdCommand() : List.of());
         }

@@ -5,7 +5,7 @@
  * identity was established and its journal was replayed (R39).
  *
  * <p>All classes are confined to one loop. They do not access ledgers or open sockets. The formats are described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 @NullMarked
 package io.daybook.bookie.membership;

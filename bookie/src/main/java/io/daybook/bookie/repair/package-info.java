@@ -8,7 +8,8 @@
  * {@link io.daybook.bookie.repair.CopyAudit} checks copies for operators.
  *
  * <p>All classes are confined to one loop. They access bookies, including the local one, as a ledger client does.
- * Writers and readers do not depend on this package. The formats are described in docs/formats/metadata.md, section 10.
+ * Writers and readers do not depend on this package. The formats are described in docs/internals/formats/metadata.md,
+ * section 10.
  */
 @NullMarked
 package io.daybook.bookie.repair;

@@ -62,12 +62,12 @@ final class PlaintextCheck {
                 .formatted(config.bind().host(), config.bind().port());
         if (formatted && !hasMarker) {
             LOG.warn(
-                    "{}; set bookie.tls.mode to required (docs/security.md), or bookie.unsafe-plaintext to true if the network is private",
+                    "{}; set bookie.tls.mode to required (docs/operate/security.md), or bookie.unsafe-plaintext to true if the network is private",
                     problem);
             return;
         }
         throw new BookieException.Refused(
-                "%s; set bookie.tls.mode to required (docs/security.md), or allow it with bookie.unsafe-plaintext=true"
+                "%s; set bookie.tls.mode to required (docs/operate/security.md), or allow it with bookie.unsafe-plaintext=true"
                         .formatted(problem));
     }
 

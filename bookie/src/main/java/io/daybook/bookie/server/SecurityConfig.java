@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The security settings of a bookie: the keys {@code tls.*}, {@code access.*} and {@code unsafe-plaintext} of the
- * section {@code bookie}. See docs/security.md.
+ * section {@code bookie}. See docs/operate/security.md.
  *
  * @param tls the encryption of incoming connections, and of the bookie's own connections to other bookies
  * @param accessRules the file with the access rules; if null, the default rules apply when clients must authenticate

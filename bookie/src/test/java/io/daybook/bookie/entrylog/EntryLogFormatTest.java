@@ -87,7 +87,7 @@ final class EntryLogFormatTest {
                 .isLessThan(64L << 20);
     }
 
-    /** The worked example of docs/formats/entry-log.md. */
+    /** The worked example of docs/internals/formats/entry-log.md. */
     @Test
     void writesTheBytesOfTheWorkedExample() {
         write();

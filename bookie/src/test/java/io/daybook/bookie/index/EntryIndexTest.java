@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class EntryIndexTest {
 
-    /** The worked example of docs/formats/index.md. */
+    /** The worked example of docs/internals/formats/index.md. */
     @Test
     void writesTheRowsOfTheWorkedExample() {
         HeapRows rows = new HeapRows();

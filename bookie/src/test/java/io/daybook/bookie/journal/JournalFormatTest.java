@@ -32,7 +32,7 @@ class JournalFormatTest {
 
     private final CRC32C crc = new CRC32C();
 
-    /** The example of docs/formats/journal.md. */
+    /** The example of docs/internals/formats/journal.md. */
     @Test
     void encodesGroupAsDocumented() {
         Loop loop = new SimWorld(1).node("b1").loop("caller");

@@ -49,7 +49,7 @@ public final class ConfigOptions {
                 && !isLoopback(config.bind().host())
                 && !config.security().provesClients()) {
             System.err.printf(
-                    "listening on %s without authentication or TLS, as BookKeeper does: any client that can reach port %d can read and write; restrict access with a firewall, with --set bookie.bind=ADDRESS, or as docs/security.md describes%n",
+                    "listening on %s without authentication or TLS, as BookKeeper does: any client that can reach port %d can read and write; restrict access with a firewall, with --set bookie.bind=ADDRESS, or as docs/operate/security.md describes%n",
                     config.bind().host().equals("0.0.0.0")
                             ? "all addresses of this machine"
                             : config.bind().host(),

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
         name = "zookeeper",
         description = {
             "Runs a ZooKeeper server until it is interrupted. It prints a 'ready' line as soon as it serves clients.",
-            "The server is standalone, unless zookeeper.servers lists the members of an ensemble. See docs/zookeeper.md."
+            "The server is standalone, unless zookeeper.servers lists the members of an ensemble. See docs/operate/zookeeper.md."
         },
         footer = {
             "",

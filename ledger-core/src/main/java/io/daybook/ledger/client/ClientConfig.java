@@ -62,7 +62,7 @@ public record ClientConfig(
 
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The default settings, which are listed in docs/configuration.md. */
+    /** The default settings, which are listed in docs/reference/configuration.md. */
     public static final ClientConfig DEFAULT = new ClientConfig(
             Duration.ofSeconds(5),
             Duration.ofSeconds(5),

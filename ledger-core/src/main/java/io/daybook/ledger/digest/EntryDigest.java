@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the entries and explicit LAC packets of one ledger with their digests, and verifies them when they are read.
- * The format is described in docs/formats/entry.md.
+ * The format is described in docs/internals/formats/entry.md.
  *
  * <p>Not thread-safe, because it holds a running checksum. An instance is cheap, so each writer or reader has its own.
  */

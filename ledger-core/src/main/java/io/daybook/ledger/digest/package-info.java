@@ -4,7 +4,7 @@
  * {@link io.daybook.ledger.digest.LedgerKeys} derives keys from a password.
  *
  * <p>Bookies store encoded entries unchanged. This package does not depend on loops or connections. The format is
- * described in docs/formats/entry.md.
+ * described in docs/internals/formats/entry.md.
  */
 @NullMarked
 package io.daybook.ledger.digest;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a bookie's registration node: its endpoints and properties. The format is described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  *
  * @param endpoints the endpoints in the order in which they were published
  * @param properties the properties by key; Daybook's keys start with {@code daybook.}

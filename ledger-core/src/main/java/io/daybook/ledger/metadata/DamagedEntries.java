@@ -11,7 +11,7 @@ import java.util.function.LongPredicate;
 /**
  * Records the acknowledged entries of a ledger that no bookie has any more (R75). The ranges are stored in the ledger's
  * custom metadata as information for operators. The last entry id of the ledger does not change, and no safety property
- * depends on these ranges. The format is described in docs/formats/metadata.md, section 3.
+ * depends on these ranges. The format is described in docs/internals/formats/metadata.md, section 3.
  */
 public final class DamagedEntries {
     public static final String KEY = "daybook.damage";

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A cluster that already uses the legacy path {@code <ledgers root>/daybook} keeps it. That path is ignored if all
  * its bookies belong to another instance, as they do after BookKeeper's {@code metaformat}. The format is described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 final class ExtensionRoot {
     private final MetaStore store;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Stores one counter per bookie, which only that bookie increments. The bookie also keeps the value on disk, so a lower
  * value in the metadata store proves that the store was restored from a backup. Transaction ids and node versions
  * cannot prove that: transaction ids grow again after a restore, and a migration resets both. The format is described
- * in docs/formats/metadata.md.
+ * in docs/internals/formats/metadata.md.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link MetaException} or {@link MalformedMetadataException}.

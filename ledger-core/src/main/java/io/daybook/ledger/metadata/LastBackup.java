@@ -6,7 +6,10 @@ import io.daybook.base.seam.MetaStore;
 import java.time.Instant;
 import java.util.Map;
 
-/** Stores when the latest successful backup began, for monitoring. The format is described in docs/formats/metadata.md. */
+/**
+ * Stores when the latest successful backup began, for monitoring. The format is described in
+ * docs/internals/formats/metadata.md.
+ */
 public final class LastBackup {
     private static final String STARTED = "started";
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>New ledgers use version 3. Existing metadata is written back in the version in which it was read, so that all
  * clients of the ledger can still read it. Unknown fields of version 3 are preserved. The format is described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 public final class LedgerMetadataFormat {
     private static final String HEADER = "BookieMetadataFormatVersion\t";

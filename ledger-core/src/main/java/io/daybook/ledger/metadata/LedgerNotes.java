@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one kind of small auxiliary notes about ledgers, outside the nodes that BookKeeper reads. No safety property
- * depends on a note. Callers must limit the size of their notes. The format is described in docs/formats/metadata.md.
+ * depends on a note. Callers must limit the size of their notes. The format is described in
+ * docs/internals/formats/metadata.md.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link io.daybook.base.seam.MetaException}.

@@ -9,7 +9,7 @@ import java.util.List;
  * node.
  *
  * <p>An id is written in decimal with leading zeros and split into groups, one per path element. The last group has the
- * prefix {@code L}. The format is described in docs/formats/metadata.md.
+ * prefix {@code L}. The format is described in docs/internals/formats/metadata.md.
  *
  * @hidden
  */

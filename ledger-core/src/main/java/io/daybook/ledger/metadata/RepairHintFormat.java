@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Encodes, decodes and merges the repair hints of a ledger. The format is described in docs/formats/metadata.md. */
+/**
+ * Encodes, decodes and merges the repair hints of a ledger. The format is described in
+ * docs/internals/formats/metadata.md.
+ */
 final class RepairHintFormat {
     /** The maximum number of ranges in one node. */
     static final int HINTS_MAX = 256;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the node that records that the metadata was restored from a backup, and one {@link RestoreReport} per bookie
  * below that node. While the node exists, no bookie deletes a ledger. A bookie creates the node, and an operator
- * removes it. The format is described in docs/formats/metadata.md.
+ * removes it. The format is described in docs/internals/formats/metadata.md.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link MetaException} or {@link MalformedMetadataException}.

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records from which backup a cluster was restored. The format is described in docs/formats/metadata.md.
+ * Records from which backup a cluster was restored. The format is described in docs/internals/formats/metadata.md.
  *
  * @param checksum the checksum of the backup, or {@link #IN_PLACE}
  * @param reconciled whether all streams have been reconciled with the bookies

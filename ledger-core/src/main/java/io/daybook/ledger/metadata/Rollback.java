@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * How far the handling of a rollback has got. In a rollback, ZooKeeper is started from older files. Unlike the load of a backup, that holds
  * no stream, so the clients of streams do not use the metadata until the state is {@link #NONE} again. The format is described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 public enum Rollback {
     /** No rollback is pending. */

@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * Stores a small node for each deleted ledger, which prevents the ledger from being created again (R65). One
  * transaction deletes the ledger's metadata and creates its tombstone. The format is described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop.
  */

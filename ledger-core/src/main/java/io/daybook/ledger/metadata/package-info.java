@@ -8,7 +8,7 @@
  * lost. The subpackages hold the metadata for bookie identity, the metadata for repair, and the ZooKeeper client.
  *
  * <p>The classes here do not depend on ZooKeeper and send no requests to bookies. The formats are described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 @NullMarked
 package io.daybook.ledger.metadata;

@@ -8,7 +8,7 @@ import java.util.function.LongConsumer;
 /**
  * The set of a ledger's entries that a bookie has, in the encoding of the list-entries response. Consecutive ids form
  * runs, and equally long runs at equal distances form a group. Immutable. The format is described in
- * docs/formats/wire.md.
+ * docs/internals/formats/wire.md.
  */
 public final class AvailabilityOfEntries {
     private static final int HEADER_SIZE = 64;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The codec of group adds, which are Daybook's extension to v3 with operation number 1001. The layout and an example
- * are in docs/formats/wire.md.
+ * are in docs/internals/formats/wire.md.
  */
 final class GroupWire {
     /** The field number of the sub-message in requests and responses. */

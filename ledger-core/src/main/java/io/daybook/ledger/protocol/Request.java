@@ -34,7 +34,7 @@ public sealed interface Request {
      * @param ledgerId the ledger id in the request's fields; the bookie uses the one in {@code body}
      * @param entryId the entry id in the request's fields; the bookie uses the one in {@code body}
      * @param masterKey the ledger's master key, normally 20 bytes
-     * @param body the encoded entry; see docs/formats/entry.md
+     * @param body the encoded entry; see docs/internals/formats/entry.md
      * @param recovery whether this is a recovery or replication add, which a fenced ledger accepts
      * @param deferredSync whether the bookie may respond before it syncs (v3 only)
      */

@@ -5,7 +5,7 @@ import io.netty.buffer.ByteBufAllocator;
 
 /**
  * The codec of strided reads, which are Daybook's extension to v3 with operation number 1000. The layout and an example
- * are in docs/formats/wire.md.
+ * are in docs/internals/formats/wire.md.
  */
 final class StridedWire {
     /** The field number of the sub-message in requests and responses. */

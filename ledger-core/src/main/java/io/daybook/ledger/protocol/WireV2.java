@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * The codec of BookKeeper's fixed binary protocol (versions 0 to 2), which covers adds, reads, batch reads and
- * authentication. The format is described in docs/formats/wire.md.
+ * authentication. The format is described in docs/internals/formats/wire.md.
  *
  * <p>Frames exclude their length prefix. Encoding takes ownership of the message, and decoding takes ownership of the
  * frame. A decoded payload shares the frame's memory, so it need not start at index 0.

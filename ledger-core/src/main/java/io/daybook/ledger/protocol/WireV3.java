@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBufAllocator;
 
 /**
  * The codec of BookKeeper's protobuf protocol (version 3). Adds, reads, LAC messages and forces are encoded and decoded
- * by hand, and the other messages by protobuf-java. The format is described in docs/formats/wire.md.
+ * by hand, and the other messages by protobuf-java. The format is described in docs/internals/formats/wire.md.
  *
  * <p>Frames exclude their length prefix. Encoding takes ownership of the message, and decoding takes ownership of the
  * frame. A decoded payload shares the frame's memory, so it need not start at index 0.

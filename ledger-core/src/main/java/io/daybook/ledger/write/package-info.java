@@ -5,7 +5,7 @@
  * caller-chosen entry ids.
  *
  * <p>A <i>slot</i> is a position in the ensemble. A slot's <i>generation</i> is a number that changes whenever a bookie
- * takes the slot. Numbers such as (R46) refer to the rules in docs/protocol.md.
+ * takes the slot. Numbers such as (R46) refer to the rules in docs/internals/protocol.md.
  */
 @NullMarked
 package io.daybook.ledger.write;

@@ -20,7 +20,7 @@ final class GroupAddTest {
     private static final Tag TAG = new Tag(Tag.V3, 7, 0);
     private static final byte[] KEY = HexFormat.of().parseHex("0102030405060708090a0b0c0d0e0f1011121314");
 
-    /** The worked example of docs/formats/wire.md. */
+    /** The worked example of docs/internals/formats/wire.md. */
     private static final String REQUEST = "0a07080310e9071807" // version 3, operation 1001, transaction 7
             + "ca3e26" // field 1001, 38 bytes
             + "0a140102030405060708090a0b0c0d0e0f1011121314" // key

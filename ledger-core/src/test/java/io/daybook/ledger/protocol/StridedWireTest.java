@@ -10,7 +10,10 @@ import io.netty.buffer.Unpooled;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Tests the codec of strided reads against the worked example in docs/formats/wire.md, and with truncated input. */
+/**
+ * Tests the codec of strided reads against the worked example in docs/internals/formats/wire.md, and with truncated
+ * input.
+ */
 final class StridedWireTest {
     private static final Tag TAG = new Tag(Tag.V3, 7, 0);
     private static final String REQUEST = "0a07080310e80718" + "07c23e0c0805100a18032064" + "28808004";

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests the recovery state machine with hand-written event orders. X numbers refer to the counterexamples in
- * docs/protocol.md.
+ * docs/internals/protocol.md.
  */
 final class LedgerRecoveryTest {
     private final RecoveryHarness r = new RecoveryHarness();

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how the writer's state machine handles metadata conflicts, refusals, closing and repair hints. X numbers refer
- * to the counterexamples in docs/protocol.md.
+ * to the counterexamples in docs/internals/protocol.md.
  */
 final class AppendProtocolEndTest {
     private final AppendHarness w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the writer's state machine with hand-written event orders. X numbers refer to the counterexamples in
- * docs/protocol.md.
+ * docs/internals/protocol.md.
  */
 final class AppendProtocolTest {
     private final AppendHarness w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");

@@ -6,7 +6,7 @@ import io.daybook.namespace.SystemStreams;
 import io.daybook.stream.StreamId;
 
 /**
- * The paths of a namespace's nodes in the metadata store, as described in docs/formats/stream-metadata.md.
+ * The paths of a namespace's nodes in the metadata store, as described in docs/internals/formats/stream-metadata.md.
  *
  * @param root the path of the namespace, such as {@code /daybook/default}
  */

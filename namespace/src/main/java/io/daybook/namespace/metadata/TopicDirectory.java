@@ -36,8 +36,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates, grows, configures and deletes topics, as described in docs/formats/stream-metadata.md. The operations and
- * their failures are those of {@link Topics}.
+ * Creates, grows, configures and deletes topics, as described in docs/internals/formats/stream-metadata.md. The
+ * operations and their failures are those of {@link Topics}.
  *
  * <p>Thread safety: confined to one loop.
  */

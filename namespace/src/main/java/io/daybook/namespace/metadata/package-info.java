@@ -1,6 +1,6 @@
 /**
  * Stores the names, metadata and cursors of streams in a {@code MetaStore}, in the layout described in
- * docs/formats/stream-metadata.md.
+ * docs/internals/formats/stream-metadata.md.
  *
  * <p>{@link io.daybook.namespace.metadata.NamespaceLayout} defines the paths,
  * {@link io.daybook.namespace.metadata.StreamNodes} reads and writes stream metadata, and

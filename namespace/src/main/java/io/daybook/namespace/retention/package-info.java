@@ -11,7 +11,7 @@
  * {@code TruncationQueue}.
  *
  * <p>Every step is idempotent, so any process may repeat it at any time. The delays before a ledger is deleted are
- * described in docs/formats/stream-metadata.md.
+ * described in docs/internals/formats/stream-metadata.md.
  */
 @NullMarked
 package io.daybook.namespace.retention;

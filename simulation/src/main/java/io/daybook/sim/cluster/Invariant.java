@@ -2,7 +2,7 @@ package io.daybook.sim.cluster;
 
 import io.daybook.sim.SimWorld;
 
-/** The invariants of the {@code cluster} scenario. docs/testing.md lists the same codes. */
+/** The invariants of the {@code cluster} scenario. docs/internals/testing.md lists the same codes. */
 enum Invariant {
     /** An acknowledged record is stored once, at its offset, in the stream that the request addressed. */
     RECORD_STORED("H1"),

@@ -18,8 +18,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the ledger invariants of docs/protocol.md after each simulation event and each acknowledgement. It has direct
- * access to the metadata and to all bookies. A violation fails the run.
+ * Checks the ledger invariants of docs/internals/protocol.md after each simulation event and each acknowledgement. It
+ * has direct access to the metadata and to all bookies. A violation fails the run.
  */
 final class LedgerChecker implements SimWorld.Observer {
     private static final String WRITER = "writer";

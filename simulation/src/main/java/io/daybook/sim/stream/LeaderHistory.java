@@ -2,7 +2,7 @@ package io.daybook.sim.stream;
 
 import java.util.TreeMap;
 
-/** Checks the invariants of the {@code leaders} scenario, which docs/testing.md lists. */
+/** Checks the invariants of the {@code leaders} scenario, which docs/internals/testing.md lists. */
 final class LeaderHistory {
     private final TreeMap<Long, String> records = new TreeMap<>();
     private final TreeMap<String, Long> offsets = new TreeMap<>();

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory ledger service with random delays and faults. It provides the guarantees LS1 to LS12 of
- * docs/protocol.md, and no others.
+ * docs/internals/protocol.md, and no others.
  *
  * <p>An entry is acknowledged after it has arrived at the service. An entry that is still in flight when the ledger is
  * fenced is lost. An entry that has arrived is found by recovery, even if it was never acknowledged.

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the operations of all clients of one stream and their results. At the end of a run, {@link #check} compares
- * this history with a full read of the stream. The invariant numbers refer to "Streams" in docs/protocol.md.
+ * this history with a full read of the stream. The invariant numbers refer to "Streams" in docs/internals/protocol.md.
  *
  * <p>This class is not thread-safe.
  */

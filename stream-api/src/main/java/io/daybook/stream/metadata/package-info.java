@@ -1,6 +1,6 @@
 /**
  * The metadata of a stream, which is one value that changes only by compare-and-set. Its format is described in
- * docs/formats/stream-metadata.md.
+ * docs/internals/formats/stream-metadata.md.
  *
  * <p>{@link io.daybook.stream.metadata.StreamMetadata} and {@link io.daybook.stream.metadata.SegmentInfo} are the
  * values. A {@link io.daybook.stream.metadata.Mutation} is a change; {@link io.daybook.stream.metadata.OwnerMutations}

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A body that keeps the compressed records of a Kafka producer, so that Kafka consumers receive them unchanged. For other
- * readers it is a codec: {@link #expand} yields the ordinary uncompressed body. See docs/formats/batch.md.
+ * readers it is a codec: {@link #expand} yields the ordinary uncompressed body. See docs/internals/formats/batch.md.
  *
  * <p>Thread safety: immutable.
  */

@@ -12,7 +12,7 @@ import java.util.zip.CRC32C;
 
 /**
  * The constants of batch format versions 1 and 2, and the encoding and decoding of the header. The format is described
- * in docs/formats/batch.md.
+ * in docs/internals/formats/batch.md.
  */
 public final class RecordFormat {
     /** The size of a version 1 header without producer frames. */

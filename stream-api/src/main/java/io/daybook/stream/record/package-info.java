@@ -1,6 +1,6 @@
 /**
  * The encoding of a stream's records into batches, each of which is one ledger entry. The format is described in
- * docs/formats/batch.md.
+ * docs/internals/formats/batch.md.
  *
  * <p>{@link io.daybook.stream.record.OpenBatch} builds a batch, and {@link io.daybook.stream.record.RecordBatch} is a
  * finished one. {@link io.daybook.stream.record.RecordEncoder} encodes the records, and

@@ -8,7 +8,7 @@
  * segments. It uses {@code SegmentWriter} to write one segment, {@code SegmentLedgers} to create and close ledgers, and
  * {@code OwnerMetadataUpdates} to update the stream's metadata.
  *
- * <p>docs/formats/stream-metadata.md describes the states that a crash can leave behind.
+ * <p>docs/internals/formats/stream-metadata.md describes the states that a crash can leave behind.
  */
 @NullMarked
 package io.daybook.stream.writer;

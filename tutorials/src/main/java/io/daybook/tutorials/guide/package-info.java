@@ -1,4 +1,4 @@
-/** The programs of the Java guide, docs/java.md. */
+/** The programs of the Java guide, docs/develop/java.md. */
 @NullMarked
 package io.daybook.tutorials.guide;
 

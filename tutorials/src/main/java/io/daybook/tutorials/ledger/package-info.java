@@ -1,4 +1,4 @@
-/** The programs of the ledger guide, docs/ledgers.md. */
+/** The programs of the ledger guide, docs/develop/ledgers.md. */
 @NullMarked
 package io.daybook.tutorials.ledger;
 

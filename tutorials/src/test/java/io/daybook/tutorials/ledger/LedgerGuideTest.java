@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the programs of docs/ledgers.md against a real cluster, and checks what they print. */
+/** Runs the programs of docs/develop/ledgers.md against a real cluster, and checks what they print. */
 @Timeout(120)
 final class LedgerGuideTest {
     private static EmbeddedBookies cluster;

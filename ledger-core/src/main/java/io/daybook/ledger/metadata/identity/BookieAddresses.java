@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the last address of each bookie, which stays known while the bookie is down. Operators use it to find the
  * machine of a bookie, and a machine with empty disks uses it to find its former bookie id. If no address is stored, as
- * for a BookKeeper bookie, the bookie id is parsed as an address. The format is described in docs/formats/metadata.md,
- * section 2.
+ * for a BookKeeper bookie, the bookie id is parsed as an address. The format is described in
+ * docs/internals/formats/metadata.md, section 2.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link io.daybook.base.seam.MetaException}.

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Daybook's extension of the {@link Cookie}. It distinguishes a bookie that has its data from a bookie with the same id
  * that has lost data (R2, R78). The bookie's metadata node lists all its directories, and the {@code IDENTITY} file in
- * each directory lists only that directory. The format is described in docs/formats/metadata.md.
+ * each directory lists only that directory. The format is described in docs/internals/formats/metadata.md.
  *
  * @param bookie the id of the bookie
  * @param instanceId the instance id of the cluster, or null if it has none

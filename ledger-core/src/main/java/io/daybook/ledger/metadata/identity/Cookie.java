@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * {@code VERSION} file of each directory.
  *
  * <p>Cookies are written in BookKeeper's version 5: a line with the version, followed by protobuf text. Versions 3 and
- * later can be read. The format is described in docs/formats/metadata.md.
+ * later can be read. The format is described in docs/internals/formats/metadata.md.
  *
  * @param bookie the id of the bookie
  * @param journalDirs the configured journal directories, at least one

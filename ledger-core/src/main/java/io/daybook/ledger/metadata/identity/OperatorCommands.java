@@ -7,7 +7,7 @@ import java.util.Map;
 
 /**
  * The commands that operators have given to one bookie, expressed as its desired state. The format is described in
- * docs/formats/metadata.md, section 2.
+ * docs/internals/formats/metadata.md, section 2.
  *
  * @param readOnly whether the bookie should reject new entries
  * @param collectsGarbage whether the bookie should free the disk space of deleted ledgers

@@ -4,7 +4,7 @@
  * <p>{@link io.daybook.ledger.metadata.identity.Cookie} and {@link io.daybook.ledger.metadata.identity.BookieIdentity}
  * bind a bookie id to its directories. {@link io.daybook.ledger.metadata.identity.BookieAddresses} stores its last
  * address, and {@link io.daybook.ledger.metadata.identity.OperatorCommandStore} the commands of operators. The formats
- * are described in docs/formats/metadata.md.
+ * are described in docs/internals/formats/metadata.md.
  */
 @NullMarked
 package io.daybook.ledger.metadata.identity;

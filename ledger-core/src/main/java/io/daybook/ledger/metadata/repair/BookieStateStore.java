@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores one small value per bookie, as {@code key=value} lines in a separate node. A missing node is read as a node
- * without keys. The format is described in docs/formats/metadata.md, section 10.
+ * without keys. The format is described in docs/internals/formats/metadata.md, section 10.
  *
  * <p>Thread safety: all methods may be called from any thread. Promises complete on the given loop, and fail with
  * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the marks of under-replicated ledgers in BookKeeper's format, so that Daybook's and BookKeeper's auto-recovery
  * can run together. The reasons for a mark are stored in a separate note, because BookKeeper rejects a mark with
- * unknown fields. The format is described in docs/formats/metadata.md, section 10.
+ * unknown fields. The format is described in docs/internals/formats/metadata.md, section 10.
  *
  * <p>Every change is a compare-and-set, so concurrent changes are not lost (R6).
  *

@@ -21,7 +21,7 @@ import java.util.HexFormat;
 /**
  * The paths below BookKeeper's {@code underreplication} node, which hold the marks, the repair locks and the auditor
  * election. Also encodes and decodes the protobuf text in those nodes. The format is described in
- * docs/formats/metadata.md, section 10.
+ * docs/internals/formats/metadata.md, section 10.
  */
 final class RepairPaths {
     private static final MarkLayoutRecord LAYOUT =

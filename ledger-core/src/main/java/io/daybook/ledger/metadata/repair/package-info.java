@@ -5,7 +5,7 @@
  * <p>{@link io.daybook.ledger.metadata.repair.RepairMarks} lists the under-replicated ledgers,
  * {@link io.daybook.ledger.metadata.repair.RepairLocks} assigns each of them to one replicator, and
  * {@link io.daybook.ledger.metadata.repair.AuditorElection} elects the auditor. The formats are described in
- * docs/formats/metadata.md.
+ * docs/internals/formats/metadata.md.
  */
 @NullMarked
 package io.daybook.ledger.metadata.repair;

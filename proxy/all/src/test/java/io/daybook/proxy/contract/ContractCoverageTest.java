@@ -115,7 +115,7 @@ class ContractCoverageTest {
 
     @Test
     void documentsEveryMethodThatProxyClientLacks() throws ReflectiveOperationException, IOException {
-        String manual = Files.readString(Path.of("../../docs/proxy-client.md"));
+        String manual = Files.readString(Path.of("../../docs/develop/java.md"));
         for (Map.Entry<Class<?>, String> api : IMPLEMENTATIONS.entrySet()) {
             Class<?> implementation = Class.forName("io.daybook.proxy.client." + api.getValue());
             for (Method method : apiMethods(api.getKey()).toList()) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Pings the next proxies in address order, and challenges those that seem to have failed. Half of the failure timeout is spent on
  * pings, and half on the challenge. A wrong suspicion costs only a takeover, because safety rests on fencing. The
- * protocol is described in docs/failover.md.
+ * protocol is described in docs/operate/failover.md.
  *
  * <p>Thread safety: confined to the main loop, except {@link #isStalled} and {@link #close}.
  */

@@ -152,7 +152,7 @@ public record ProxyConfig(
         if (!plaintext && !tls.on() && !new HostPort(bind, PORT).isLoopback()) {
             section.problem(
                     "bind",
-                    "is %s, which would expose plaintext traffic to the network; set proxy.tls.certificate (docs/proxy-access.md), or allow it with unsafe-plaintext"
+                    "is %s, which would expose plaintext traffic to the network; set proxy.tls.certificate (docs/operate/proxy-access.md), or allow it with unsafe-plaintext"
                             .formatted(bind));
         }
         AdminSettings admin = AdminSettings.from(section.section("admin"));

@@ -8,7 +8,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import java.util.List;
 
-/** The names, the configuration and the records of the group streams. See docs/formats/group-log.md. */
+/** The names, the configuration and the records of the group streams. See docs/internals/formats/group-log.md. */
 final class GroupLogFormat {
     private static final String NAME_PREFIX = ".kafka/groups/";
     private static final byte[] EMPTY = {};

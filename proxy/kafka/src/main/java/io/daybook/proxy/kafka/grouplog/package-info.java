@@ -1,5 +1,5 @@
 /**
- * Stores the state of consumer groups in system streams, as described in docs/formats/group-log.md.
+ * Stores the state of consumer groups in system streams, as described in docs/internals/formats/group-log.md.
  *
  * <p>{@link io.daybook.proxy.kafka.grouplog.GroupLogs} decides which streams this proxy owns, and
  * {@link io.daybook.proxy.kafka.grouplog.GroupLog} loads and writes one of them. The package uses none of Kafka's

@@ -54,8 +54,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the table of permissions in docs/proxy-access.md with stock clients. Each operation must succeed with only its
- * permissions, and must fail with all permissions but one of them.
+ * Checks the table of permissions in docs/operate/proxy-access.md with stock clients. Each operation must succeed with
+ * only its permissions, and must fail with all permissions but one of them.
  */
 @Tag("kafka")
 @Timeout(60)
