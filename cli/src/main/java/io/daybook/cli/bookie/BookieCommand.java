@@ -148,7 +148,7 @@ public final class BookieCommand extends CommandGroup {
         private static void rejectBookKeeperDirectory(Path stock) {
             throw new CommandFailure(
                     ExitCode.FAILED,
-                    "%s holds the data of a BookKeeper bookie, which Daybook cannot read; use another directory, or re-replicate that data first, as docs/operate/operations.md describes under 'From BookKeeper, bookie by bookie'"
+                    "%s holds the data of a BookKeeper bookie, which Daybook cannot read; use another directory, or re-replicate that data first, bookie by bookie, as docs/migrate/bookkeeper.md describes"
                             .formatted(stock));
         }
     }
