@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Opens a crashed bookie that 8c77e2af wrote with journal format version 1, and continues it with bulk files. The
- * fixture and its source are in the resource directory {@code 8c77e2af}; see docs/reference/compatibility.md.
+ * fixture and its source are in the resource directory {@code 8c77e2af}; see docs/internals/changing-the-api.md.
  */
 @Timeout(120)
 final class CompatibilityWith8c77e2afTest {

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs a program compiled against b5f88e7, and opens a data directory written by it. The fixtures and their sources are
- * in the resource directory {@code b5f88e7}; see docs/reference/compatibility.md.
+ * in the resource directory {@code b5f88e7}; see docs/internals/changing-the-api.md.
  */
 @Timeout(120)
 final class CompatibilityWithB5f88e7Test {

@@ -37,7 +37,7 @@ import java.util.zip.ZipInputStream;
 
 /**
  * The unpacked data directory of an earlier commit. The fixtures and their sources are in a resource directory that is
- * named after the commit; see docs/reference/compatibility.md.
+ * named after the commit; see docs/internals/changing-the-api.md.
  *
  * @param writtenMillis when the data was written, apart from the difference between time zones
  */

@@ -156,7 +156,7 @@ final class PromisesTest {
     void noNewApiSignatureMentionsAnInternalType() {
         assertThat(guard.leaks().missingFrom(knownLeaks))
                 .as("API signatures that mention an internal type: use an API type instead, or mark the member "
-                        + "@Internal (see docs/reference/compatibility.md)")
+                        + "@Internal (see docs/internals/changing-the-api.md)")
                 .isEmpty();
     }
 
@@ -199,7 +199,7 @@ final class PromisesTest {
     void noConfigurationGainsAPublicConstructor() {
         assertThat(guard.extraConstructors(CONSTRUCTORS))
                 .as("configurations grow through their builders: mark the canonical constructor @Internal and add no "
-                        + "other (see docs/reference/compatibility.md)")
+                        + "other (see docs/internals/changing-the-api.md)")
                 .isEmpty();
     }
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Regenerates the fixtures of a commit from its jars: data.zip, and program.jar if it has one. See docs/reference/compatibility.md.
+# Regenerates the fixtures of a commit from its jars: data.zip, and program.jar if it has one. See docs/internals/changing-the-api.md.
 #
 # Usage: regenerate.sh COMMIT LIB
 #   COMMIT is the name of a directory beside this script.
