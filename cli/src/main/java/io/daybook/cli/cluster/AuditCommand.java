@@ -36,8 +36,8 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples: daybook cluster audit",
-            "          daybook cluster audit --copies             reads every copy of every entry",
-            "          daybook cluster audit --copies --repair    also marks the ledgers that lack copies"
+            "          daybook cluster audit --copies             # reads every copy of every entry",
+            "          daybook cluster audit --copies --repair    # also marks the ledgers that lack copies"
         })
 public final class AuditCommand extends ConnectedCommand {
     private static final int MARKS_MAX = 1000;

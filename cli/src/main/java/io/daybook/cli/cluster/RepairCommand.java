@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Examples: daybook cluster repair --off",
-            "          daybook cluster repair --lost-after 0s    repairs the ledgers of all bookies that are down"
+            "          daybook cluster repair --lost-after 0s    # repairs the ledgers of all bookies that are down"
         })
 final class RepairCommand extends ConnectedCommand {
     @ArgGroup(multiplicity = "1")

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Example: seq 1 1000 | daybook stream append numbers --create",
-            "         daybook stream append orders --producer import-7 <orders.txt   (safe to repeat after a failure)"
+            "         daybook stream append orders --producer import-7 <orders.txt   # safe to repeat after a failure"
         })
 final class StreamAppend extends StreamCommand.SingleStreamCommand {
     private static final Duration OWNERSHIP_TIMEOUT = Duration.ofSeconds(30);
