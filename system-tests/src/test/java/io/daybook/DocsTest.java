@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the pages in docs/ agree with the code: class names, protocol rule numbers, settings, metrics and links.
+ * Checks that the pages in docs/ agree with the code: class names, protocol rule numbers, settings and metrics.
  */
 final class DocsTest {
     private static final Path ROOT = root();
@@ -38,7 +38,6 @@ final class DocsTest {
     private static final Pattern RULE =
             Pattern.compile("(?<![\\w.#/-])(R[1-9][0-9]{0,2}[a-e]?|LS[0-9]+|[IX][1-9][0-9]?)(?!\\w)");
     private static final Pattern ROW = Pattern.compile("^\\| (\\S+) \\| (.+) \\|$", Pattern.MULTILINE);
-    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)(?:#[^)]*)?\\)");
 
     private static final Pattern METRIC = Pattern.compile(
             "(?:\\.(?:counter|gauge|timer)\\(|new FailureCounter\\(metrics, )\\s*\"(daybook(?:\\.[a-z]+)+)\"");
@@ -189,24 +188,6 @@ final class DocsTest {
         assertThat(documented).as("the metrics in docs/reference/metrics.md").isEqualTo(registered);
     }
 
-    // ---- links
-
-    @Test
-    void linksBetweenPagesAreNotBroken() throws IOException {
-        List<String> broken = new ArrayList<>();
-        for (Path page : pages()) {
-            Matcher link = LINK.matcher(Files.readString(page));
-            while (link.find()) {
-                String target = link.group(1);
-                if (!target.contains("://") && !Files.exists(page.resolveSibling(target))) {
-                    broken.add(ROOT.relativize(page) + " -> " + target);
-                }
-            }
-        }
-
-        assertThat(broken).isEmpty();
-    }
-
     // ---- helpers
 
     private static List<String> quoted(String page) {
@@ -272,15 +253,6 @@ final class DocsTest {
             }
         }
         return files;
-    }
-
-    private static List<Path> pages() throws IOException {
-        try (Stream<Path> found = Files.walk(ROOT.resolve("docs"))) {
-            return Stream.concat(
-                            Stream.of(ROOT.resolve("README.md")),
-                            found.filter(file -> file.toString().endsWith(".md")))
-                    .toList();
-        }
     }
 
     private static String page(String name) throws IOException {

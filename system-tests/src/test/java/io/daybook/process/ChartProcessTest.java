@@ -4,6 +4,7 @@ import static io.daybook.process.RenderedChart.strings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.daybook.manual.Manual;
 import io.daybook.suite.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,8 +12,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -126,7 +125,7 @@ class ChartProcessTest {
 
     @Test
     void waitsForARestoreAfterTheMetadataIsLost() throws Exception {
-        shell(commandsInManual("openssl req -x509")
+        shell(Manual.exampleRunBy(ChartProcessTest.class, "openssl req -x509")
                 .replace("RELEASE=daybook NAMESPACE=daybook", "RELEASE=try NAMESPACE=logs"));
         for (String component : List.of("zookeeper", "bookie", "proxy", "janitor", "admin")) {
             secrets.put(component + "-tls", directory.resolve(component));
@@ -222,13 +221,6 @@ class ChartProcessTest {
 
     private void shell(String script) throws Exception {
         Tool.of("env", "--chdir=" + directory, "sh", "-ec").run(script).succeeded();
-    }
-
-    private static String commandsInManual(String containing) throws IOException {
-        Matcher block = Pattern.compile("```sh\n([^`]*%s[^`]*)```".formatted(Pattern.quote(containing)))
-                .matcher(Files.readString(Path.of("../docs/operate/kubernetes.md")));
-        assertThat(block.find()).isTrue();
-        return block.group(1);
     }
 
     private String daybook(String... words) throws Exception {

@@ -14,6 +14,7 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.LedgerClients;
+import io.daybook.manual.Manual;
 import io.netty.buffer.Unpooled;
 import java.net.Socket;
 import java.nio.file.Files;
@@ -22,8 +23,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -164,13 +163,11 @@ class DeadDiskProcessTest {
                 .until(() -> client.create(ONE_COPY).join(), Objects::nonNull);
     }
 
-    private static List<String> documentedCommand(Path config) throws Exception {
-        Path page = Path.of("docs/operate/repair.md");
-        String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
-        Matcher command = Pattern.compile("## When a disk dies.*?\n {4}\\./daybook ([^\n]+)\n", Pattern.DOTALL)
-                .matcher(text);
-        assertThat(command.find()).isTrue();
-        return List.of(
-                command.group(1).replace("bookie.yaml", config.toString()).split(" "));
+    private static List<String> documentedCommand(Path config) {
+        String command =
+                Manual.exampleRunBy(DeadDiskProcessTest.class, "bookie start").strip();
+        return List.of(command.replace("./daybook ", "")
+                .replace("bookie.yaml", config.toString())
+                .split(" "));
     }
 }

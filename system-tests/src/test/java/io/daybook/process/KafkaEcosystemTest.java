@@ -3,7 +3,6 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
-import io.daybook.cli.support.ProgramInfo;
 import io.daybook.suite.Programs;
 import java.io.IOException;
 import java.net.URI;
@@ -52,8 +51,6 @@ class KafkaEcosystemTest {
     @Test
     void followsTheTutorialWithKcat() throws Exception {
         Programs.require(Programs.installed("kcat") != null, "kcat is not installed");
-        String daybook = String.join(
-                " ", KafkaSandbox.java("'" + System.getProperty("java.class.path") + "'", ProgramInfo.MAIN_CLASS));
         List<MatchResult> steps = Pattern.compile("(?m)^ {4}\\$ (.*)\n((?: {4}[^$].*\n)*)")
                 .matcher(Files.readString(Path.of("../docs/learn/tutorials/10-kafka-clients.md")))
                 .results()
@@ -61,13 +58,7 @@ class KafkaEcosystemTest {
 
         assertThat(steps).isNotEmpty();
         for (MatchResult step : steps) {
-            String command = step.group(1)
-                    .replace("127.0.0.1:9092", sandbox.broker())
-                    .replace("127.0.0.1:3180", sandbox.http())
-                    .replace("./daybook", daybook);
-            Path script = Files.writeString(directory.resolve("step.sh"), command);
-            String output =
-                    sandbox.run("", List.of("env", "DAYBOOK_METADATA=" + sandbox.metadata(), "sh", script.toString()));
+            String output = sandbox.run("", sandbox.shell(step.group(1)));
             assertThat(output).as(step.group(1)).isEqualTo(step.group(2).replaceAll("(?m)^ {4}", ""));
         }
     }

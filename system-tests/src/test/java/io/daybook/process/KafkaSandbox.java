@@ -2,6 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.cli.support.ProgramInfo;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -88,6 +89,17 @@ final class KafkaSandbox implements AutoCloseable {
                 classPath));
         command.addAll(List.of(mainAndArguments));
         return command;
+    }
+
+    /** Returns a command that runs a line of the manual against this sandbox instead of the default ports. */
+    List<String> shell(String line) throws IOException {
+        String daybook =
+                String.join(" ", java("'" + System.getProperty("java.class.path") + "'", ProgramInfo.MAIN_CLASS));
+        String command = line.replace("127.0.0.1:9092", broker())
+                .replace("127.0.0.1:3180", http())
+                .replace("./daybook", daybook);
+        Path script = Files.writeString(Files.createTempFile(directory, "step", ".sh"), command);
+        return List.of("env", "DAYBOOK_METADATA=" + metadata(), "sh", script.toString());
     }
 
     /** Starts a program that runs until the sandbox closes. Its output goes to the file {@code log}. */

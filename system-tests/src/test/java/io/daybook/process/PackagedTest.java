@@ -3,6 +3,7 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.Release;
+import io.daybook.manual.Manual;
 import io.daybook.process.LauncherTest.ScriptResult;
 import io.daybook.suite.TestPorts;
 import java.io.IOException;
@@ -68,11 +69,8 @@ class PackagedTest {
                 echo '%s %d' >tree/dist/archived-commit && unset SOURCE_DATE_EPOCH && exec tree/daybook package
                 """.formatted(ROOT.toRealPath(), COMMIT, COMMIT_TIME.getEpochSecond()));
         assertThat(built.code()).as(built.errors()).isZero();
-        Matcher manual = Pattern.compile("## From the archive\n.*?\n((?: {4}[^\n]*\n)+)", Pattern.DOTALL)
-                .matcher(Files.readString(ROOT.resolve("docs/operate/install.md")));
-        assertThat(manual.find()).isTrue();
-        String commands = manual.group(1)
-                .replaceAll("(?m)^ {4}(.*) &$", "start $1")
+        String commands = Manual.exampleRunBy(PackagedTest.class, "cluster init")
+                .replaceAll("(?m)^(.*) &$", "start $1")
                 .replace("2181", "ZOOKEEPER_PORT")
                 .replace("318", Integer.toString(TestPorts.reservePrefix()))
                 .replace("ZOOKEEPER_PORT", Integer.toString(TestPorts.reserve()));

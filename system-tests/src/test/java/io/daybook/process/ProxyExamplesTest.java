@@ -2,6 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.manual.Manual;
 import io.daybook.suite.Programs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -47,16 +48,11 @@ class ProxyExamplesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"python, python3", "js, node"})
-    void runs(String language, String interpreter) throws Exception {
+    @CsvSource({"python, python3, from-python", "js, node, from-node"})
+    void runs(String language, String interpreter, String stream) throws Exception {
         Programs.require(Programs.installed(interpreter) != null, interpreter + " is not installed");
-        Path page = Path.of("docs/develop/http.md");
-        String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
-        Matcher example = Pattern.compile("```" + language + "\\n(.*?)```", Pattern.DOTALL)
-                .matcher(text);
-        assertThat(example.find()).isTrue();
         Path program = directory.resolve("example." + language);
-        Files.writeString(program, example.group(1));
+        Files.writeString(program, Manual.exampleRunBy(ProxyExamplesTest.class, stream));
 
         ProcessBuilder builder = new ProcessBuilder(interpreter, program.toString()).redirectErrorStream(true);
         builder.environment().put("DAYBOOK", proxy);

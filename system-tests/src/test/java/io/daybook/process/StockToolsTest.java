@@ -3,6 +3,7 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
+import io.daybook.manual.Manual;
 import io.daybook.suite.Programs;
 import io.daybook.suite.TestPorts;
 import java.io.File;
@@ -174,7 +175,6 @@ class StockToolsTest {
     void eventSourceFollowsThroughNginxWithTlsAcrossAProxyRestart() throws Exception {
         String nginx = Programs.fetched("nginx", "nginx");
         Path home = Files.createDirectories(directory.resolve("web"));
-        String manual = Files.readString(ROOT.resolve("docs/develop/http.md"));
         List<Integer> ports = TestPorts.reserve(3);
         String origin = "http://localhost:" + ports.get(0);
         String withRecipe = "https://localhost:" + ports.get(1) + "/v1/streams/followed";
@@ -193,7 +193,7 @@ class StockToolsTest {
         ChromeDriver browser = null;
         try {
             String upstream = find("http=(\\S+)", proxy.awaitReady());
-            Files.writeString(home.resolve("nginx.conf"), nginxConfig(home, ports, upstream, origin, manual));
+            Files.writeString(home.resolve("nginx.conf"), nginxConfig(home, ports, upstream, origin));
             web = new ProcessBuilder(nginx, "-e", home + "/error.log", "-c", home + "/nginx.conf")
                     .redirectErrorStream(true)
                     .redirectOutput(home.resolve("nginx.log").toFile())
@@ -202,7 +202,8 @@ class StockToolsTest {
             browser = Browsers.chromium(home.resolve("browser"));
             WebDriverWait wait = new WebDriverWait(browser, Duration.ofMinutes(1));
             browser.get(origin);
-            browser.executeScript(find("(?s)(function follow.*?)```", manual) + """
+            browser.executeScript(
+                    Manual.exampleRunBy(StockToolsTest.class, "function follow") + """
                     const [withRecipe, withoutRecipe, token] = arguments;
                     const ticket = (url) => fetch(url + ":ticket", { method: "POST", headers: { Authorization: "Bearer " + token } })
                       .then((response) => response.json()).then((body) => body.ticket);
@@ -218,7 +219,10 @@ class StockToolsTest {
                       if (name === "position") addListener.call(this, name, () => (window.positioned = true));
                       addListener.call(this, name, listener);
                     };
-                    """, withRecipe, withoutRecipe, token);
+                    """,
+                    withRecipe,
+                    withoutRecipe,
+                    token);
             await(wait, "window.positioned && source.readyState === source.OPEN");
             await(wait, "anonymous.readyState === anonymous.CLOSED");
             send("POST", "followed/records", "before");
@@ -264,8 +268,8 @@ class StockToolsTest {
                         "--set=proxy.cors.origins=" + origin));
     }
 
-    private static String nginxConfig(Path home, List<Integer> ports, String upstream, String origin, String manual) {
-        String recipe = find("(?s)```nginx\n(.*?)```", manual)
+    private static String nginxConfig(Path home, List<Integer> ports, String upstream, String origin) {
+        String recipe = Manual.exampleRunBy(StockToolsTest.class, "proxy_pass")
                 .replace("127.0.0.1:3180", upstream)
                 .replace("https://app.example", origin);
         return """

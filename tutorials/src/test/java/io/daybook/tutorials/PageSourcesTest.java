@@ -43,7 +43,7 @@ class PageSourcesTest {
             assertThat(Files.readString(page))
                     .as("%s; run this test with -Dpages.update=true", ROOT.relativize(page))
                     .isEqualTo(expected);
-            assertThat(text.lines().filter(line -> line.startsWith(MARKER)))
+            assertThat(text.lines().filter(line -> line.strip().startsWith(MARKER)))
                     .as("the source markers of %s, each of which needs a Java block below it", ROOT.relativize(page))
                     .hasSize(matched);
         }
@@ -70,7 +70,7 @@ class PageSourcesTest {
     private static List<Path> pages() throws IOException {
         try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
             return Stream.concat(
-                            Stream.of(ROOT.resolve("README.md")),
+                            Stream.of(ROOT.resolve("README.md"), ROOT.resolve("CONTRIBUTING.md")),
                             files.filter(file -> file.toString().endsWith(".md")))
                     .toList();
         }
