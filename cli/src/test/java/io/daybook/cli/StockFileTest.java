@@ -73,6 +73,14 @@ class StockFileTest {
     }
 
     @Test
+    void frameSizeAlsoAppliesToClients() throws IOException {
+        ConfigFile opened = open(LOCAL + "nettyMaxFrameSizeBytes=5253120\n");
+
+        assertThat(ClientConfig.from(opened.tree().section("client")).frameSizeMax())
+                .hasToString("5130KiB");
+    }
+
+    @Test
     void everyKeyOfBookKeeperIsKnown() throws IOException {
         List<String> keys = new ArrayList<>();
         try (var in = StockFileTest.class.getResourceAsStream("bookkeeper-keys.txt")) {

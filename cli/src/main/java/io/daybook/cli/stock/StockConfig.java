@@ -433,6 +433,13 @@ public final class StockConfig {
     }
 
     private void translateClientSettings() {
+        // One key limits the frames of both sides. Commands that use this file must be able to read the largest
+        // entries.
+        Setting frameSize = settings.get("bookie.frame-size-max");
+        if (frameSize != null) {
+            String path = "client.frame-size-max";
+            settings.put(path, new Setting(path, frameSize.values(), frameSize.line()));
+        }
         Entry timeout = entriesByKey.get("readTimeout");
         if (timeout != null) {
             for (String path : List.of("client.add-timeout", "client.read-timeout")) {
