@@ -99,7 +99,7 @@ public final class RepairSettings {
                 loop,
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null
-                                ? writes.create(path, data, loop)
+                                ? paths.prepare(store, loop).thenCompose(ready -> writes.create(path, data, loop))
                                 : writes.cas(path, data, node.version(), loop))
                         .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
                                 ? loop.completed(null)
