@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.StockProcess;
@@ -8,6 +9,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -17,12 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates a cluster from BookKeeper to Daybook and back, one bookie at a time as docs/migrate/bookkeeper.md describes,
- * while a BookKeeper client writes and reads.
+ * while a BookKeeper client writes and reads. The client need not be told to reopen its ledgers: its writers are never
+ * idle, and it opens a ledger for each read.
  */
 @Tag("interop")
 @Timeout(600)
 final class StockMigrationTest {
     private static final int BOOKIES = 3;
+    private static final Duration AUDIT_TIMEOUT = Duration.ofMinutes(3);
 
     @TempDir
     private Path directory;
@@ -35,6 +39,9 @@ final class StockMigrationTest {
             try (StockProcess before = stockBookies(uri, old);
                     StockProcess client = StockProcess.start(directory, "StockLoad", List.of(uri))) {
                 assertThat(client.line()).as(client.errors()).isEqualTo("READY");
+                run(uri, "cluster", "audit");
+                // No auto-recovery has run yet, so this command has to create its nodes.
+                run(uri, "cluster", "repair", "--lost-after", "30min");
                 for (int k = 0; k < BOOKIES; k++) {
                     cluster.add();
                     drain(uri, old.get(k)).assertFailed(ExitCode.REFUSED, "forceReadOnlyBookie=true");
@@ -47,11 +54,14 @@ final class StockMigrationTest {
                     decommission(uri, old.get(k));
                 }
                 before.close();
+                // Under load, an audit can find a copy or a repair that is still in flight.
+                await().atMost(AUDIT_TIMEOUT).untilAsserted(() -> run(uri, "cluster", "audit", "--copies", "--repair"));
                 int ledgers = ledgers(client);
 
                 List<String> back = addresses();
                 try (StockProcess after = stockBookies(uri, back)) {
                     for (int k = 0; k < BOOKIES; k++) {
+                        run(uri, "bookie", "readonly", cluster.id(k).value());
                         drain(uri, cluster.id(k).value()).assertSucceeded(50);
                         cluster.stop(k);
                         decommission(uri, cluster.id(k).value());
@@ -92,6 +102,12 @@ final class StockMigrationTest {
         String line = client.line();
         assertThat(line).as(client.errors()).isNotNull();
         return Integer.parseInt(line);
+    }
+
+    private static void run(String uri, String... command) {
+        List<String> arguments = new ArrayList<>(List.of(command));
+        arguments.addAll(List.of("--metadata", uri));
+        CommandOutcome.daybook(arguments.toArray(String[]::new)).assertSucceeded(50);
     }
 
     private static CommandOutcome drain(String uri, String bookie) {
