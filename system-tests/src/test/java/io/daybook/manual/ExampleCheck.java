@@ -22,6 +22,7 @@ final class ExampleCheck {
     /** The pages that a test follows from top to bottom. Their blocks need no run-by marker. */
     private static final Map<String, String> EXECUTED_PAGES = Map.of(
             "docs/learn/tutorials/10-kafka-clients.md", "KafkaEcosystemTest",
+            "docs/migrate/kafka.md", "KafkaMigrationGuide",
             "docs/operate/production.md", "ProductionClusterTest");
 
     private final Path directory;
