@@ -8,6 +8,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ final class Committer {
      * the client from being garbage-collected.
      */
     private @Nullable CompletableFuture<Boolean> autoCommitTimer;
+
+    /** Completes when the outcome of the latest background commit has been recorded. It never fails. */
+    private volatile CompletableFuture<Void> lastCommitRecorded = CompletableFuture.completedFuture(null);
 
     private volatile boolean connectionClosing;
     private volatile @Nullable StreamException loss;
@@ -174,12 +178,15 @@ final class Committer {
         CompletableFuture<Void> commit = submit(offset);
         // Return a separate future, so that this object still sees the outcome if the caller cancels.
         CompletableFuture<Void> result = commit.newIncompleteFuture();
+        CompletableFuture<Void> recorded = new CompletableFuture<>();
+        lastCommitRecorded = recorded;
         commit.whenComplete((done, failure) -> {
             if (failure == null) {
                 Failure earlier = unreportedFailure;
                 if (earlier != null && earlier.offset() <= offset) {
                     unreportedFailure = null;
                 }
+                recorded.complete(null);
                 result.complete(null);
             } else {
                 Throwable cause = Futures.cause(failure);
@@ -188,6 +195,7 @@ final class Committer {
                         cause instanceof RuntimeException known ? known : new IllegalStateException(cause),
                         automatic && cause instanceof StreamException.Unavailable,
                         clock.nanos()));
+                recorded.complete(null);
                 result.completeExceptionally(cause);
             }
         });
@@ -222,8 +230,11 @@ final class Committer {
     /** Does the work of {@link #close} without blocking. */
     CompletableFuture<Void> release() {
         flush();
-        return Waiting.unwrapped(cursor.release().handle((released, thrown) -> {
-            Throwable failure = thrown == null ? null : Futures.cause(thrown);
+        CompletableFuture<Optional<Throwable>> releaseFailure = cursor.release()
+                .handle((released, thrown) -> Optional.ofNullable(thrown).map(Futures::cause));
+        // The release of a lost cursor completes immediately, possibly before the last commit has been refused.
+        return Waiting.unwrapped(releaseFailure.thenCombine(lastCommitRecorded, (thrown, recorded) -> {
+            Throwable failure = thrown.orElse(null);
             // A cursor that is no longer held needs no release. If a commit failed because the cursor was lost,
             // throwUnreported() reports that failure.
             boolean notHeld = failure instanceof StreamException.CursorFenced

@@ -77,6 +77,19 @@ class CommitterTest {
     }
 
     @Test
+    void reportsCommitThatIsRefusedAfterReleaseOfLostCursor() {
+        CompletableFuture<Void> commit = new CompletableFuture<>();
+        cursor.nextCommit = commit;
+        committer.commitInBackground(1);
+        cursor.failure = new StreamException.CursorFenced("taken over");
+
+        CompletableFuture<Void> release = committer.release();
+        commit.completeExceptionally(cursor.failure);
+
+        assertThatThrownBy(release::join).hasCause(cursor.failure);
+    }
+
+    @Test
     void failsOneReadPerFailedCommitAfterTwoMinutes() {
         Committer automatic = failAutoCommit();
         now = Duration.ofSeconds(119);
@@ -122,6 +135,7 @@ class CommitterTest {
 
     private static final class FailingCursor implements StreamCursor {
         private @Nullable StreamException failure;
+        private @Nullable CompletableFuture<Void> nextCommit;
         private long offset;
 
         @Override
@@ -136,6 +150,11 @@ class CommitterTest {
 
         @Override
         public CompletableFuture<Void> commit(long next) {
+            CompletableFuture<Void> prepared = nextCommit;
+            if (prepared != null) {
+                nextCommit = null;
+                return prepared;
+            }
             if (failure != null) {
                 return CompletableFuture.failedFuture(failure);
             }
