@@ -27,6 +27,7 @@
     <module>stream-api</module>
     <module>namespace</module>
     <module>backup</module>
+    <module>migrate</module>
     <module>admin</module>
     <module>testkit</module>
     <module>proxy</module>
@@ -244,6 +245,11 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-migrate</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

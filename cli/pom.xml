@@ -38,6 +38,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-migrate</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-proxy-server</artifactId>
     </dependency>
     <dependency>

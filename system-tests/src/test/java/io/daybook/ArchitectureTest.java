@@ -145,6 +145,8 @@ final class ArchitectureTest {
             "namespace.client..",
             "backup",
             "backup.reconcile..",
+            "migrate.source",
+            "migrate.copy migrate.reader",
             // metrics and administration
             "micrometer..",
             "admin",
@@ -198,10 +200,15 @@ final class ArchitectureTest {
 
     /**
      * One package runs ZooKeeper servers, and the commit benchmark uses the plain ZooKeeper client as its baseline.
+     * The reader process of a migration uses DistributedLog's client.
      */
     @ArchTest
     static final ArchRule onlyZooKeeperMetadataAndEmbeddedServersUseZooKeeper = in("io.daybook..")
-            .except("io.daybook.ledger.metadata.zookeeper..", "io.daybook.zookeeper", "io.daybook.benchmarks.commit")
+            .except(
+                    "io.daybook.ledger.metadata.zookeeper..",
+                    "io.daybook.zookeeper",
+                    "io.daybook.benchmarks.commit",
+                    "io.daybook.migrate.reader")
             .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
     /**
@@ -219,6 +226,12 @@ final class ArchitectureTest {
                     "io.daybook.proxy..",
                     "io.daybook.benchmarks..")
             .mayNotImport(SOCKETS);
+
+    /** DistributedLog is on the class path of the reader process only. */
+    @ArchTest
+    static final ArchRule onlyTheReaderProcessUsesDistributedLog = in("io.daybook..")
+            .except("io.daybook.migrate.reader")
+            .mayNotImport("org.apache.distributedlog..", "org.apache.bookkeeper..", "io.daybook.migrate.reader");
 
     /** Kafka's messages and its coordinator are not a public API, and change between its releases. */
     @ArchTest

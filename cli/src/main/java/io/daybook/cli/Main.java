@@ -15,6 +15,7 @@ import io.daybook.cli.dev.ZooKeeperCommand;
 import io.daybook.cli.group.GroupCommand;
 import io.daybook.cli.input.StandardInput;
 import io.daybook.cli.ledger.LedgerCommand;
+import io.daybook.cli.migrate.MigrateCommand;
 import io.daybook.cli.output.StandardOutput;
 import io.daybook.cli.proxy.ProxyCommand;
 import io.daybook.cli.stream.StreamCommand;
@@ -56,6 +57,7 @@ public final class Main extends CommandGroup {
             LedgerCommand.class,
             BookieCommand.class,
             ProxyCommand.class,
+            MigrateCommand.class,
             AccessCommand.class,
             ClusterCommand.class,
             ZooKeeperCommand.class,

@@ -21,9 +21,14 @@ final class ExampleCheck {
 
     /** The pages that a test follows from top to bottom. Their blocks need no run-by marker. */
     private static final Map<String, String> EXECUTED_PAGES = Map.of(
-            "docs/learn/tutorials/10-kafka-clients.md", "KafkaEcosystemTest",
-            "docs/migrate/kafka.md", "KafkaMigrationGuide",
-            "docs/operate/production.md", "ProductionClusterTest");
+            "docs/learn/tutorials/10-kafka-clients.md",
+            "KafkaEcosystemTest",
+            "docs/migrate/distributedlog.md",
+            "DistributedLogMigrationTest",
+            "docs/migrate/kafka.md",
+            "KafkaMigrationGuide",
+            "docs/operate/production.md",
+            "ProductionClusterTest");
 
     private final Path directory;
     private final ConfigurationCheck configuration;

@@ -3,6 +3,7 @@ package io.daybook.base.exec;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -21,6 +22,21 @@ public final class Threads {
     /** Returns an executor with one daemon thread, for blocking calls that their caller may have to abandon. */
     public static ExecutorService singleThread(String name) {
         return Executors.newSingleThreadExecutor(work -> thread(name, work, FailureHandler.logging()));
+    }
+
+    /** Returns a pool with a fixed number of daemon threads, for blocking tasks that may be delayed or repeated. */
+    public static ScheduledExecutorService scheduledPool(String prefix, int threads) {
+        return Executors.newScheduledThreadPool(threads, blockingFactory(prefix, FailureHandler.logging()));
+    }
+
+    /** Returns a pool that has one daemon thread per running task. The caller must limit the number of tasks. */
+    public static ExecutorService cachedPool(String prefix, FailureHandler failures) {
+        return Executors.newCachedThreadPool(blockingFactory(prefix, failures));
+    }
+
+    private static ThreadFactory blockingFactory(String prefix, FailureHandler failures) {
+        AtomicInteger next = new AtomicInteger();
+        return work -> thread(prefix + "-" + next.getAndIncrement(), work, failures);
     }
 
     /** Returns an executor that starts a daemon thread for each task, for rare calls that may block for long. */
@@ -71,9 +87,7 @@ public final class Threads {
     }
 
     private static final class CallbackPool {
-        private static final AtomicInteger NEXT = new AtomicInteger();
-        static final ExecutorService EXECUTOR = Executors.newCachedThreadPool(
-                work -> thread("db-callback-" + NEXT.getAndIncrement(), work, FailureHandler.logging()));
+        static final ExecutorService EXECUTOR = cachedPool("db-callback", FailureHandler.logging());
     }
 
     private static final class IoThread extends Thread {

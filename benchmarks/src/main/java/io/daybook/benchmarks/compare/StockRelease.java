@@ -99,7 +99,7 @@ public record StockRelease(Product product, List<Path> jars) {
     }
 
     /** Returns the value for {@code -cp}: the jars of the release followed by {@code extraEntries}. */
-    String classPath(List<Path> extraEntries) {
+    public String classPath(List<Path> extraEntries) {
         StringBuilder path = new StringBuilder();
         Stream.concat(jars.stream(), extraEntries.stream())
                 .forEach(jar ->

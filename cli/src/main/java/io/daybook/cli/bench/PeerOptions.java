@@ -2,13 +2,12 @@ package io.daybook.cli.bench;
 
 import io.daybook.benchmarks.compare.ComparisonCase;
 import io.daybook.benchmarks.compare.Peer;
-import io.daybook.benchmarks.compare.ReleaseDownload;
 import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.compare.StockRelease.Product;
 import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.DefaultRelease;
 import io.daybook.cli.support.ExitCode;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -99,7 +98,7 @@ final class PeerOptions {
 
     /** Returns the release on {@code classPath}, or downloads the default release if that is null. */
     static StockRelease release(Product product, @Nullable String classPath) throws IOException {
-        return classPath == null ? download(product) : parse(product, classPath);
+        return classPath == null ? DefaultRelease.of(product, "--stock-class-path") : parse(product, classPath);
     }
 
     private static StockRelease parse(Product product, String classPath) {
@@ -108,22 +107,6 @@ final class PeerOptions {
         } catch (IllegalArgumentException notFound) {
             throw new CommandFailure(ExitCode.USAGE, notFound.getMessage() + "; correct --stock-class-path", notFound);
         }
-    }
-
-    private static StockRelease download(Product product) throws IOException {
-        String home = System.getProperty("daybook.home");
-        if (home == null) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "the program is not running from its source tree; specify a release of %s with --stock-class-path"
-                            .formatted(product.release()));
-        }
-        ReleaseDownload download = new ReleaseDownload(Path.of(home), product);
-        if (!download.isComplete()) {
-            System.err.printf("downloading the release of %s …%n", product.release());
-            download.run(System.getenv().getOrDefault("DAYBOOK_MAVEN_OPTS", ""));
-        }
-        return download.release();
     }
 
     Map<String, String> serverSettings() {

@@ -268,6 +268,13 @@ public final class Connection implements AutoCloseable {
                 .join();
     }
 
+    /** Opens a namespace whose owner address is {@code owner} and the process id. The caller must close it first. */
+    public Namespace namespace(String root, String name, ReaderConfig reader, String owner) {
+        String address = owner + " " + ProcessHandle.current().pid();
+        return Namespaces.open(config(root, name).withReader(reader).withAddress(address), cluster, ledgers())
+                .join();
+    }
+
     /** Returns the store of a namespace's access rules. */
     public AccessStore access(String root, String name) {
         return new AccessStore(cluster.store(), binding(root, name).resolve().join(), loop());

@@ -1,0 +1,49 @@
+package io.daybook.migrate.copy;
+
+import io.daybook.migrate.source.Dlsn;
+import io.daybook.migrate.source.SourceLog;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/** Keeps the cursors of one stream at the positions of its log's subscribers. For use by one thread at a time. */
+final class CursorCopy {
+    /** The positions that this object has stored, by subscriber. */
+    private final Map<String, CopyMark> stored = new HashMap<>();
+
+    /** Creates the missing cursors, and moves those whose subscribers have moved. */
+    void update(SourceLog log, TargetStream target, Consumer<String> warnings) {
+        stored.keySet().retainAll(log.subscribers().keySet());
+        for (Map.Entry<String, Dlsn> subscriber : log.subscribers().entrySet()) {
+            String name = subscriber.getKey();
+            Dlsn head = target.state().head().dlsn();
+            Dlsn position = subscriber.getValue().max(head).min(target.end().dlsn());
+            CopyMark previous = stored.get(name);
+            if (previous != null && previous.dlsn().equals(position)) {
+                continue;
+            }
+            if (!subscriber.getValue().isBefore(Dlsn.INITIAL)
+                    && subscriber.getValue().isBefore(head)) {
+                warnings.accept(
+                        "subscriber '%s' is at %s, which is truncated; its cursor starts at the first remaining record"
+                                .formatted(name, subscriber.getValue()));
+            }
+            long offset = target.offsetOf(
+                    position, previous != null && previous.dlsn().isBefore(position) ? previous.offset() : 0);
+            // After a cutover by another process, the cursor belongs to its consumer.
+            target.refresh();
+            if (target.state().cutover() != null) {
+                return;
+            }
+            target.stream()
+                    .moveCursor(name, offset, /* reset= */ true, /* takeOver= */ false)
+                    .join();
+            stored.put(name, new CopyMark(offset, position));
+        }
+    }
+
+    /** Makes the next update store all positions again. */
+    void clear() {
+        stored.clear();
+    }
+}
