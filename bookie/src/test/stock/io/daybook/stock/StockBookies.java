@@ -14,6 +14,7 @@ import org.apache.bookkeeper.server.conf.BookieConfiguration;
 /**
  * Runs Apache BookKeeper bookies in a separate process. The arguments are the metadata URI, a directory, and one port
  * for each bookie. Prints {@code READY} once all bookies have started, and exits when standard input is closed.
+ * If the directory has a file {@code stock.conf}, its settings apply to all bookies.
  *
  * <p>The commands on standard input are {@code stop k} to stop bookie k, {@code start k} to restart it, and
  * {@code readonly k} to restart it in read-only mode.
@@ -62,6 +63,10 @@ public final class StockBookies {
         configuration.setMinUsableSizeForEntryLogCreation(1);
         configuration.setHttpServerEnabled(false);
         configuration.setForceReadOnlyBookie(readOnly);
+        File settings = new File(arguments[1], "stock.conf");
+        if (settings.exists()) {
+            configuration.loadConf(settings.toURI().toURL());
+        }
         LifecycleComponentStack bookie = EmbeddedServer.builder(new BookieConfiguration(configuration))
                 .build()
                 .getLifecycleComponentStack();

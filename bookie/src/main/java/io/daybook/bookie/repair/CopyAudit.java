@@ -100,7 +100,7 @@ public final class CopyAudit {
      */
     public record BookieLedgers(List<LedgerId> ledgers, boolean certain) {}
 
-    /** Compares the bookies' lists of entries, without reading entries. Completes with null for a deleted ledger. */
+    /** Compares the bookies' lists of entries with the metadata. Completes with null for a deleted ledger. */
     public Promise<@Nullable Copies> of(LedgerId ledger) {
         return of(ledger, false);
     }
@@ -108,7 +108,8 @@ public final class CopyAudit {
     /**
      * Compares the bookies' lists of entries with the metadata. Completes with null for a deleted ledger.
      *
-     * @param partsOnly whether to skip bookies that would list a large ledger in a single response
+     * @param partsOnly whether to avoid expensive lists: no bookie then lists a large ledger in a single response, and
+     *     no entries are read from BookKeeper bookies
      */
     Promise<@Nullable Copies> of(LedgerId ledger, boolean partsOnly) {
         return check(ledger, metadata -> new CopyCensus(client, ledger, metadata).list(partsOnly), Copies::isComplete);

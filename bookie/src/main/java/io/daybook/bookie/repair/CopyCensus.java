@@ -44,7 +44,7 @@ final class CopyCensus {
         this.reader = new CopyReader(client, ledger, metadata);
     }
 
-    /** Counts the missing copies from the bookies' lists of entries, without reading any entry. */
+    /** Counts the missing copies from the bookies' lists of entries. */
     Promise<Copies> list(boolean partsOnly) {
         return fetchLists(partsOnly).thenApply(done -> result());
     }
@@ -60,26 +60,33 @@ final class CopyCensus {
     private Promise<Void> fetchLists(boolean partsOnly) {
         SortedSet<BookieId> bookies = new TreeSet<>();
         metadata.fragments().forEach(fragment -> bookies.addAll(fragment.bookies()));
-        long end = EntrySpan.sealedEntries(metadata);
         return Async.forEach(
                 loop,
                 bookies,
                 1,
-                bookie -> EntryList.fetch(client, ledger, bookie, end, partsOnly)
-                        .thenAccept(list -> {
-                            String problem = list.problem();
-                            if (problem == null) {
-                                lists.put(bookie, list);
-                            } else {
-                                unchecked.put(bookie, problem);
-                            }
-                            if (list.suspect()) {
-                                suspect.add(bookie);
-                            }
-                        }));
+                bookie -> fetchList(bookie, partsOnly).thenAccept(list -> {
+                    String problem = list.problem();
+                    if (problem == null) {
+                        lists.put(bookie, list);
+                    } else {
+                        unchecked.put(bookie, problem);
+                    }
+                    if (list.suspect()) {
+                        suspect.add(bookie);
+                    }
+                }));
+    }
+
+    private Promise<EntryList> fetchList(BookieId bookie, boolean partsOnly) {
+        return partsOnly
+                ? EntryList.fetch(client, ledger, bookie, EntrySpan.sealedEntries(metadata), true)
+                : EntryList.ofSealed(client, ledger, metadata, bookie);
     }
 
     private Promise<Void> verify(BookieId bookie, EntryList list) {
+        if (list.verified()) {
+            return verifyOpenFragment(bookie);
+        }
         return Async.forEach(loop, sealed, 1, span -> verify(bookie, span, list::contains, true))
                 .thenCompose(done -> verifyOpenFragment(bookie));
     }

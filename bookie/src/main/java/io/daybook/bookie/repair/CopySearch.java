@@ -89,14 +89,12 @@ final class CopySearch {
                 uncertain.add(bookie);
                 return loop.<Void>completed(null);
             }
-            // The last entry does not reveal whether the bookie may have lost entries. Request its entry list as well,
-            // which such a bookie refuses.
-            return EntryList.fetch(client, ledger, bookie, last.entry() + 1, false)
-                    .thenAccept(list -> {
-                        if (list.problem() != null) {
-                            uncertain.add(bookie);
-                        }
-                    });
+            // The last entry does not reveal whether the bookie may have lost entries.
+            return EntryList.probe(client, ledger, bookie, last.entry() + 1).thenAccept(list -> {
+                if (list.problem() != null) {
+                    uncertain.add(bookie);
+                }
+            });
         });
     }
 

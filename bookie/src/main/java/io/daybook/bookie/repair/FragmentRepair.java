@@ -246,7 +246,7 @@ final class FragmentRepair {
         if (known != null) {
             return loop.completed(known);
         }
-        return EntryList.fetch(client, ledger, bookie, sealedEntries, false).thenApply(list -> {
+        return EntryList.ofSealed(client, ledger, metadata, bookie).thenApply(list -> {
             lists.put(bookie, list);
             return list;
         });

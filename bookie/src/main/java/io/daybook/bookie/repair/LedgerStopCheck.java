@@ -122,8 +122,7 @@ final class LedgerStopCheck {
     private Promise<Void> fetchList(BookieId peer) {
         return whyUnusable(peer) != null || lists.containsKey(peer)
                 ? loop.completed(null)
-                : EntryList.fetch(client, ledger, peer, EntrySpan.sealedEntries(metadata), false)
-                        .thenAccept(list -> lists.put(peer, list));
+                : EntryList.ofSealed(client, ledger, metadata, peer).thenAccept(list -> lists.put(peer, list));
     }
 
     private boolean hasAllCopies(BookieId peer, EntrySpan span) {

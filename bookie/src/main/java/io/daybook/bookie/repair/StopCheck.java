@@ -36,7 +36,7 @@ public final class StopCheck {
     private static final int PARALLELISM = 64;
     private static final int EXAMPLES_MAX = 5;
 
-    /** No ledger has this id, so listing its entries only shows whether a bookie responds. */
+    /** No ledger has this id, so a request for it only shows whether a bookie responds. */
     private static final LedgerId PROBE = new LedgerId(Long.MAX_VALUE);
 
     private final RepairAccess access;
@@ -133,7 +133,7 @@ public final class StopCheck {
                 loop,
                 others,
                 PARALLELISM,
-                other -> EntryList.fetch(client, PROBE, other, 0, false).thenAccept(list -> {
+                other -> EntryList.probe(client, PROBE, other, 0).thenAccept(list -> {
                     String problem = list.problem();
                     if (problem != null) {
                         unavailable.put(other, problem);
