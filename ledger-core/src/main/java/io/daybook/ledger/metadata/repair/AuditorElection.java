@@ -7,6 +7,7 @@ import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.ledger.metadata.proto.RepairerRecord;
+import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,16 +36,25 @@ public final class AuditorElection {
         election.start();
     }
 
-    /** Reads the id of the current auditor. Completes with null if there is none. */
+    /**
+     * Reads the id of the current auditor. If this election has no candidate, that is the auditor that Pulsar's
+     * metadata driver has elected. Completes with null if there is none.
+     */
     public static Promise<@Nullable BookieId> auditor(MetaStore store, ClusterLayout layout, Loop loop) {
-        String directory = new RepairPaths(layout).election();
-        return LeaderElection.readLeader(store, directory, VOTE_PREFIX, loop).thenApply(vote -> {
-            String name = vote == null
-                    ? ""
-                    : RepairPaths.decode(directory, vote.data(), RepairerRecord.newBuilder())
-                            .getBookieId();
-            return BookieId.valid(name) ? new BookieId(name) : null;
-        });
+        RepairPaths paths = new RepairPaths(layout);
+        return LeaderElection.readLeader(store, paths.election(), VOTE_PREFIX, loop)
+                .thenCompose(vote -> vote == null
+                        ? pulsarAuditor(store, paths, loop)
+                        : loop.completed(RepairPaths.decode(paths.election(), vote.data(), RepairerRecord.newBuilder())
+                                .getBookieId()))
+                .thenApply(name -> BookieId.valid(name) ? new BookieId(name) : null);
+    }
+
+    /** Completes with the id, or with an empty string. The node holds a JSON string, and a valid id needs no escapes. */
+    private static Promise<String> pulsarAuditor(MetaStore store, RepairPaths paths, Loop loop) {
+        return store.get(paths.pulsarAuditor(), loop)
+                .thenApply(
+                        node -> node == null ? "" : new String(node.data(), StandardCharsets.UTF_8).replace("\"", ""));
     }
 
     /** Leaves the election, and completes when this candidate's node is deleted. */

@@ -74,6 +74,11 @@ final class RepairPaths {
         return root + "/auditorelection";
     }
 
+    /** Returns the path of the node in which Pulsar's metadata driver holds its separate election. */
+    String pulsarAuditor() {
+        return root + "/leader";
+    }
+
     /** Returns the path of the node that exists while repair is disabled. */
     String disabled() {
         return root + "/disable";

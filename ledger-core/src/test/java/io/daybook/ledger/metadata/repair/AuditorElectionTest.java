@@ -3,11 +3,13 @@ package io.daybook.ledger.metadata.repair;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +85,19 @@ final class AuditorElectionTest {
         assertThat(auditors).containsExactly("b3");
         assertThat(world.metadata().children("/ledgers/underreplication/auditorelection"))
                 .hasSize(1);
+    }
+
+    @Test
+    void reportsPulsarsAuditorIfThereIsNoCandidate() {
+        List.of("b1", "b2", "b3").forEach(name -> world.node(name).crash());
+        world.runFor(SETTLE_TIME);
+        assertThat(auditor()).isNull();
+
+        byte[] leader = "\"10.0.0.1:3181\"".getBytes(StandardCharsets.UTF_8);
+        world.await(observer.metaStore()
+                .create("/ledgers/underreplication/leader", leader, MetaStore.Mode.EPHEMERAL, loop));
+
+        assertThat(auditor()).isEqualTo(new BookieId("10.0.0.1:3181"));
     }
 
     private BookieId auditor() {
