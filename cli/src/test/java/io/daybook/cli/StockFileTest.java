@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.seam.HostPort;
@@ -8,6 +9,7 @@ import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsMode;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.config.ConfigFile;
+import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
 import java.io.IOException;
@@ -23,10 +25,19 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Tests the translation of BookKeeper configuration files. */
 class StockFileTest {
     private static final String LOCAL = "advertisedAddress=127.0.0.1\n";
+    private static final String TLS = LOCAL + """
+            tlsProviderFactoryClass=org.apache.bookkeeper.tls.TLSContextFactory
+            tlsKeyStoreType=PEM
+            tlsKeyStore=/k.pem
+            tlsCertificatePath=/c.pem
+            tlsTrustStoreType=PEM
+            tlsTrustStore=/a.pem
+            """;
 
     @TempDir
     private Path directory;
@@ -201,19 +212,61 @@ class StockFileTest {
 
     @Test
     void tlsWithPemFilesIsTranslated() throws IOException {
-        BookieConfig config = bookie(LOCAL + """
-                tlsProviderFactoryClass=org.apache.bookkeeper.tls.TLSContextFactory
-                tlsKeyStoreType=PEM
-                tlsKeyStore=/k.pem
-                tlsCertificatePath=/c.pem
-                tlsTrustStoreType=PEM
-                tlsTrustStore=/a.pem
-                """);
+        BookieConfig config = bookie(TLS);
 
         assertThat(config.security().tls().mode()).isEqualTo(TlsMode.COMPATIBLE);
         assertThat(config.security().tls().files())
                 .isEqualTo(new TlsConfig(Path.of("/c.pem"), Path.of("/k.pem"), Path.of("/a.pem"), null, false));
         assertThat(config.security().unsafePlaintext()).isTrue();
+    }
+
+    @Test
+    void rejectsClientAuthenticationThatWouldNotBeEnforced() throws IOException {
+        String file =
+                Files.writeString(file(), TLS + "tlsClientAuthentication=true").toString();
+
+        CommandOutcome.daybook("config", "convert", file)
+                .assertFailed(ExitCode.USAGE, "tlsClientAuthentication", "bookie.access.rules");
+        assertThat(CommandOutcome.daybook("config", "check", file).out())
+                .asString(StandardCharsets.UTF_8)
+                .contains("tlsClientAuthentication");
+        ConfigOptions options = CommandLine.populateCommand(new ConfigOptions(), file);
+        assertThatThrownBy(() -> options.bookieToStart(Map.of())).hasMessageContaining("tlsClientAuthentication");
+        assertThat(options.bookie(Map.of()))
+                .as("the settings for offline tools")
+                .isNotNull();
+    }
+
+    @Test
+    void convertsClientAuthenticationTogetherWithAccessRules() throws IOException {
+        String file =
+                Files.writeString(file(), TLS + "tlsClientAuthentication=true").toString();
+
+        CommandOutcome converted =
+                CommandOutcome.daybook("config", "convert", file, "--set", "bookie.access.rules=/roles");
+
+        assertThat(converted.err()).doesNotContain("tlsClientAuthentication");
+        assertThat(bookie(new String(converted.out(), StandardCharsets.UTF_8))
+                        .security()
+                        .provesClients())
+                .isTrue();
+    }
+
+    @Test
+    void clientCertificatesAreOptionalWithoutTlsOrWithoutTheKey() throws IOException {
+        for (String text :
+                List.of(TLS, TLS + "tlsClientAuthentication=false", LOCAL + "tlsClientAuthentication=true")) {
+            assertThat(open(text).requiresClientCertificates()).as(text).isFalse();
+        }
+    }
+
+    @Test
+    void translatesPulsarsZooKeeperUri() throws IOException {
+        String prefix = LOCAL + "metadataServiceUri=metadata-store:";
+
+        assertThat(bookie(prefix + "zk:zk1:2181;zk2:2181").metadata()).hasToString("zk://zk1:2181,zk2:2181/ledgers");
+        assertThat(bookie(prefix + "zk:zk1:2181/pulsar").metadata()).hasToString("zk://zk1:2181/pulsar/ledgers");
+        assertThat(problems(open(prefix + "oxia://oxia:6648/bookkeeper"))).hasSize(1);
     }
 
     @Test

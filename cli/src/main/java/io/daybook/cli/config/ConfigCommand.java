@@ -32,11 +32,12 @@ public final class ConfigCommand extends CommandGroup {
         @Mixin
         final OutputOptions output = new OutputOptions();
 
-        /** Loads the configuration and parses every setting, so that the returned tree has recorded all problems. */
-        ConfigTree read() {
-            ConfigTree tree = config.tree(Map.of());
-            ConfigFile.settings(tree);
-            return tree;
+        /** Loads the configuration and parses every setting, so that its tree has recorded all problems. */
+        ConfigFile read() {
+            ConfigFile opened = config.open(Map.of());
+            opened.notes().forEach(System.err::println);
+            ConfigFile.settings(opened.tree());
+            return opened;
         }
     }
 
@@ -55,7 +56,7 @@ public final class ConfigCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            ConfigTree tree = read();
+            ConfigTree tree = read().tree();
             tree.check();
             Table<SettingRow> table = new Table<>(SettingRow.class);
             for (ConfigSetting setting : tree.settings()) {
@@ -84,8 +85,9 @@ public final class ConfigCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            ConfigTree tree = read();
-            List<String> problems = tree.problems();
+            ConfigFile opened = read();
+            opened.checkClientAuthentication();
+            List<String> problems = opened.tree().problems();
             if (output.json()) {
                 JsonOutput.print(new Problems(problems));
             } else if (problems.isEmpty()) {
@@ -108,6 +110,7 @@ public final class ConfigCommand extends CommandGroup {
             ConfigFile opened = config.open(Map.of());
             ConfigTree tree = opened.tree();
             ConfigFile.settings(tree);
+            opened.checkClientAuthentication();
             tree.check();
             opened.notes().forEach(System.err::println);
             if (opened.stock()) {

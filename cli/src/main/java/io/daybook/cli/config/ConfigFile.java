@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tree the settings, which have not been parsed or validated yet
  * @param stock whether the file is a BookKeeper configuration file
+ * @param requiresClientCertificates whether it is a BookKeeper file that demands a certificate from clients
  * @param notes warnings about keys of a BookKeeper file that are ignored or work differently in Daybook
  */
-public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
+public record ConfigFile(ConfigTree tree, boolean stock, boolean requiresClientCertificates, List<String> notes) {
     private static final String BIND = "bookie.bind";
 
     /** Loads {@code file}, if there is one. The environment overrides the file, and {@code flags} overrides both. */
@@ -35,7 +36,7 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         tree.environment(System.getenv());
         flags.forEach(tree::flag);
         if (file == null) {
-            return new ConfigFile(tree.build(), false, List.of());
+            return new ConfigFile(tree.build(), false, false, List.of());
         }
         if (!Files.exists(file) || Files.isDirectory(file)) {
             throw new CommandFailure(
@@ -55,7 +56,7 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         }
         if (!StockConfig.recognises(text)) {
             YamlFile.read(file, text, tree);
-            return new ConfigFile(tree.build(), false, List.of());
+            return new ConfigFile(tree.build(), false, false, List.of());
         }
         List<ConfigSetting> known = settings(ConfigTree.builder("").build());
         boolean bindIsGiven = flags.containsKey(BIND)
@@ -79,10 +80,23 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         return new ConfigFile(
                 built,
                 true,
+                stock.requiresClientCertificates(),
                 stock.notes().stream()
                         .map(note ->
                                 "%s:%d: %s".formatted(file, note.line(), (note.key() + " " + note.message()).strip()))
                         .toList());
+    }
+
+    /**
+     * Records a problem in the tree if the file demands client certificates, but a bookie with these settings would
+     * serve any client. Clients and offline tools can use such a file, so {@link #open} does not check this.
+     */
+    void checkClientAuthentication() {
+        if (requiresClientCertificates && !BookieConfig.from(tree).security().provesClients()) {
+            tree.problem(
+                    "tlsClientAuthentication",
+                    "is enabled, but the bookie would accept clients without a certificate; add --set bookie.access.rules=FILE with the clients' roles, as docs/operate/security.md describes");
+        }
     }
 
     /**

@@ -43,6 +43,8 @@ public final class ConfigOptions {
      */
     public BookieConfig bookieToStart(Map<String, String> overrides) {
         ConfigFile opened = openAndValidate(overrides);
+        opened.checkClientAuthentication();
+        opened.tree().check();
         opened.notes().forEach(System.err::println);
         BookieConfig config = bookie(opened);
         if (opened.stock()

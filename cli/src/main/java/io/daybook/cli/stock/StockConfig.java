@@ -31,6 +31,8 @@ import java.util.stream.Stream;
 public final class StockConfig {
     private static final Set<String> DAYBOOK_SECTIONS = Set.of("memory", "bookie", "metadata", "client", "proxy");
     private static final Pattern REFERENCE = Pattern.compile("\\$\\{([^}$]*)}");
+    // Pulsar's driver stores the metadata at /ledgers, below the optional path that follows the hosts.
+    private static final Pattern PULSAR_URI = Pattern.compile("^metadata-store:zk:([^/].*?)/?$");
     private static final DataSize DEFAULT_MEMORY = DataSize.mebibytes(256);
     // The maximum number of notes, and of problems. BookKeeper has fewer keys than this.
     private static final int REMARKS_MAX = 500;
@@ -89,6 +91,8 @@ public final class StockConfig {
     private static final Set<String> STORE_TYPE_KEYS = Set.of("tlsKeyStoreType", "tlsTrustStoreType");
 
     private static final String TLS_PROVIDER_KEY = "tlsProviderFactoryClass";
+
+    private static final String CLIENT_AUTHENTICATION_KEY = "tlsClientAuthentication";
 
     /** Keys that enable a security feature, with the name of that feature. */
     private static final Map<String, String> SECURITY_KEYS = Map.of(
@@ -185,6 +189,13 @@ public final class StockConfig {
         return List.copyOf(problems);
     }
 
+    /** Returns whether the file enables TLS and demands a certificate from clients, which {@link #settings} do not. */
+    public boolean requiresClientCertificates() {
+        return enablesTls()
+                && !Set.of("false", "no", "off")
+                        .contains(value(CLIENT_AUTHENTICATION_KEY, "false").toLowerCase(Locale.ROOT));
+    }
+
     // ---- independent keys
 
     private void collect(List<Entry> entries) {
@@ -237,6 +248,10 @@ public final class StockConfig {
         if (enablesTls()
                 && (key.equals(TLS_PROVIDER_KEY) || CERTIFICATES.containsKey(key) || STORE_TYPE_KEYS.contains(key))) {
             // These keys are translated together in translateTls().
+            return;
+        }
+        if (enablesTls() && key.equals(CLIENT_AUTHENTICATION_KEY)) {
+            // The caller enforces this key; see requiresClientCertificates().
             return;
         }
         if (counterpart != null) {
@@ -312,7 +327,7 @@ public final class StockConfig {
         Entry uri = entriesByKey.get("metadataServiceUri");
         Entry servers = entriesByKey.get("zkServers");
         if (uri != null) {
-            set("metadata.uri", uri, List.of(uri.value()));
+            set("metadata.uri", uri, List.of(PULSAR_URI.matcher(uri.value()).replaceFirst("zk://$1/ledgers")));
         } else if (servers != null) {
             String layout = value("ledgerManagerFactoryClass", value("ledgerManagerType", "null"))
                     .replaceFirst(".*\\.", "")

@@ -82,10 +82,14 @@ final class StockKeys {
               minUsableSizeForHighPriorityWrites readOnlyModeOnAnyDiskFullEnabled persistBookieStatusEnabled
             all entries are scrubbed once a week
               localScrubInterval
-            this applies only with tlsProviderFactoryClass or bookieAuthProviderFactoryClass
-              tlsProvider tlsClientAuthentication tlsKeyStoreType tlsTrustStoreType tlsKeyStore
-              tlsKeyStorePasswordPath tlsTrustStore tlsTrustStorePasswordPath tlsCertificatePath
-              tlsEnabledProtocols tlsEnabledCipherSuites tlsCertFilesRefreshDurationSeconds authorizedRoles
+            this applies only with tlsProviderFactoryClass
+              tlsClientAuthentication tlsKeyStoreType tlsTrustStoreType tlsKeyStore tlsTrustStore
+              tlsCertificatePath
+            TLS works differently; see the bookie.tls settings
+              tlsProvider tlsKeyStorePasswordPath tlsTrustStorePasswordPath tlsEnabledProtocols
+              tlsEnabledCipherSuites tlsCertFilesRefreshDurationSeconds
+            this applies only with bookieAuthProviderFactoryClass; see the bookie.access settings
+              authorizedRoles
               saslJaasBookieSectionName saslJaasClientSectionName saslJaasAuditorSectionName
               saslJaasClientAllowedIds
             bookie.admin.port and bookie.admin.bind configure a bookie's HTTP server
