@@ -46,6 +46,7 @@ final class KafkaMigrationTest {
 
     // The last partition is empty until the cutover.
     private static final List<TopicPartition> BUSY = PARTITIONS.subList(0, 3);
+    private static final TopicPartition FIRST = BUSY.get(0);
 
     private static final Map<String, String> KAFKA_SETTINGS = Map.of(
             "offsets.topic.replication.factor", "1",
@@ -139,7 +140,9 @@ final class KafkaMigrationTest {
         load.consume(kafka.address(), "current", "classic");
         Application lagging = load.consume(kafka.address(), "lagging", "consumer");
         Process first = startMirror(sandbox, "to-daybook");
-        await("an offset is translated", () -> !daybook.offsets("current").isEmpty());
+        // A group that is still reading is always translated eventually. One that has fallen behind may not be.
+        await("an offset is translated", () -> daybook.offsets("lagging").getOrDefault(FIRST, 0L) > 0);
+        await("a position is stored", () -> hasStoredPosition(daybook, FIRST));
 
         first.destroyForcibly().waitFor();
         awaitMoreRecords();
@@ -173,7 +176,10 @@ final class KafkaMigrationTest {
         List<Content> copy = KafkaMigrationLoad.readAll(daybook.address());
         System.out.printf("Daybook has %d copies of %d records%n", copy.size(), load.sent.size());
         assertAllSent(copy.stream().distinct().toList());
+        assertThat(copy).as("a copy that resumed after the kill").containsOnlyOnce(load.sent.get(0));
         awaitTranslation(daybook, BUSY);
+        assertThat(daybook.offsets("lagging").get(FIRST))
+                .isStrictlyBetween(0L, daybook.ends().get(FIRST));
         assertThat(guide.run("\"$daybook\" --describe").succeeded()).contains("current");
         mirror.destroy();
         mirror.waitFor();
@@ -187,6 +193,8 @@ final class KafkaMigrationTest {
     private void moveBack(KafkaSandbox sandbox, Side kafka, Side daybook) throws Exception {
         Application producer = load.produce(daybook.address(), PARTITIONS);
         awaitMoreRecords();
+        // If this replaced the offsets of the cutover, the way back would skip the new records.
+        assertThat(guide.run("fill-offsets.sh kafka daybook").failed()).contains("cutover.txt");
         load.consume(daybook.address(), "current", "classic");
         load.consume(daybook.address(), "idle", "classic");
         Application lagging = load.consume(daybook.address(), "lagging", "consumer");
@@ -223,6 +231,15 @@ final class KafkaMigrationTest {
 
     private Process startMirror(KafkaSandbox sandbox, String direction) throws IOException {
         return sandbox.start(directory.resolve(direction + ".log"), guide.server("mirror-maker.sh " + direction));
+    }
+
+    private static boolean hasStoredPosition(Side daybook, TopicPartition partition) throws Exception {
+        String suffix = "\"partition\":%d,\"topic\":\"%s\"}]".formatted(partition.partition(), partition.topic());
+        return Tool.of("kcat", "-C", "-b", daybook.address(), "-t", "mm2-offsets.kafka.internal")
+                .run("-e", "-X", "fetch.wait.max.ms=1", "-q", "-f", "%k\\n")
+                .succeeded()
+                .lines()
+                .anyMatch(key -> key.contains("MirrorSourceConnector") && key.endsWith(suffix));
     }
 
     private void stopApplications(Application producer, Application lagging) throws Exception {
