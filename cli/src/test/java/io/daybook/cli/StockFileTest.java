@@ -1,7 +1,6 @@
 package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.seam.HostPort;
@@ -231,10 +230,9 @@ class StockFileTest {
                 .asString(StandardCharsets.UTF_8)
                 .contains("tlsClientAuthentication");
         ConfigOptions options = CommandLine.populateCommand(new ConfigOptions(), file);
-        assertThatThrownBy(() -> options.bookieToStart(Map.of())).hasMessageContaining("tlsClientAuthentication");
-        assertThat(options.bookie(Map.of()))
-                .as("the settings for offline tools")
-                .isNotNull();
+        assertThat(options.bookieToStart(Map.of()).security().provesClients())
+                .as("an existing bookie still starts")
+                .isFalse();
     }
 
     @Test

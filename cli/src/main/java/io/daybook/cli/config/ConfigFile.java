@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,11 +93,14 @@ public record ConfigFile(ConfigTree tree, boolean stock, boolean requiresClientC
      * serve any client. Clients and offline tools can use such a file, so {@link #open} does not check this.
      */
     void checkClientAuthentication() {
-        if (requiresClientCertificates && !BookieConfig.from(tree).security().provesClients()) {
-            tree.problem(
-                    "tlsClientAuthentication",
-                    "is enabled, but the bookie would accept clients without a certificate; add --set bookie.access.rules=FILE with the clients' roles, as docs/operate/security.md describes");
-        }
+        clientAuthenticationProblem().ifPresent(problem -> tree.problem("tlsClientAuthentication", problem));
+    }
+
+    Optional<String> clientAuthenticationProblem() {
+        return requiresClientCertificates && !BookieConfig.from(tree).security().provesClients()
+                ? Optional.of(
+                        "is enabled, but the bookie accepts clients without a certificate; add --set bookie.access.rules=FILE with the clients' roles, as docs/operate/security.md describes")
+                : Optional.empty();
     }
 
     /**

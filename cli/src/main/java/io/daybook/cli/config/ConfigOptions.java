@@ -43,8 +43,9 @@ public final class ConfigOptions {
      */
     public BookieConfig bookieToStart(Map<String, String> overrides) {
         ConfigFile opened = openAndValidate(overrides);
-        opened.checkClientAuthentication();
-        opened.tree().check();
+        // This is only a warning, so that an upgrade does not stop a bookie that runs with such a file.
+        opened.clientAuthenticationProblem()
+                .ifPresent(problem -> System.err.println("warning: tlsClientAuthentication " + problem));
         opened.notes().forEach(System.err::println);
         BookieConfig config = bookie(opened);
         if (opened.stock()
