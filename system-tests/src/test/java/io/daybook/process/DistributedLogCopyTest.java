@@ -302,7 +302,7 @@ class DistributedLogCopyTest {
     @Test
     void seesEverySegmentOfALogThatRollsWhileItIsDescribed() throws IOException {
         var rolling = cluster.startApplication(
-                "maxLogSegmentBytes=1", "logSegmentRollingConcurrency=0", "periodicFlushFrequencyMilliSeconds=10");
+                "maxLogSegmentBytes=1", "logSegmentRollingConcurrency=-1", "periodicFlushFrequencyMilliSeconds=10");
         rolling.run("use " + source.uri(), "create rolling");
         var writing = CompletableFuture.supplyAsync(
                 () -> rolling.run(Collections.nCopies(40, "write rolling 1 10").toArray(String[]::new)));
