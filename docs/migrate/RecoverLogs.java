@@ -21,6 +21,7 @@ public class RecoverLogs {
             for (int i = 2; i < args.length; i++) {
                 try (DistributedLogManager log = namespace.openLog(args[i])) {
                     log.openAsyncLogWriter().get().asyncClose().get();
+                    System.out.println("log " + args[i] + " is recovered");
                 }
             }
         }

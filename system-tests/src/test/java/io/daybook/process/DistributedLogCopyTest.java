@@ -1,7 +1,9 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.time.SystemClock;
 import io.daybook.migrate.copy.CopyContext;
 import io.daybook.migrate.copy.DlsnSearch;
@@ -302,7 +304,10 @@ class DistributedLogCopyTest {
     @Test
     void seesEverySegmentOfALogThatRollsWhileItIsDescribed() throws IOException {
         var rolling = cluster.startApplication(
-                "maxLogSegmentBytes=1", "logSegmentRollingConcurrency=-1", "periodicFlushFrequencyMilliSeconds=10");
+                "maxLogSegmentBytes=1",
+                "logSegmentRollingConcurrency=1000",
+                "logSegmentRollingMinutes=0",
+                "periodicFlushFrequencyMilliSeconds=10");
         rolling.run("use " + source.uri(), "create rolling");
         var writing = CompletableFuture.supplyAsync(
                 () -> rolling.run(Collections.nCopies(40, "write rolling 1 10").toArray(String[]::new)));
@@ -315,6 +320,35 @@ class DistributedLogCopyTest {
 
         assertThat(source.describe("rolling").segments()).hasSizeGreaterThan(10);
         assertThat(stored("rolling")).isEqualTo(writing.join());
+    }
+
+    @Test
+    void explainsAWrongPathAndAWrongPassword() throws IOException {
+        application.run("write secret 1 10", "close secret");
+
+        try (SourceNamespace unbound = open("unbound", cluster.classPath());
+                var noPassword = new SourceNamespace(
+                        new SourceConfig(source.uri(), cluster.classPath(), null, List.of(QUICK_START)))) {
+            assertThatThrownBy(unbound::connect).hasMessageContaining("check the path");
+            assertThat(run(noPassword, List.of("secret"), Phase.DRY_RUN).get(0).problem())
+                    .contains("digestPw");
+        }
+        assertThat(messages).noneMatch(message -> message.contains("retrying"));
+    }
+
+    @Test
+    void stopsFollowingIfTheClientOfDaybookHasStopped() {
+        application.run("create closed");
+        Daybook closed = Daybook.connect(SharedCluster.uri().toString());
+        closed.close();
+
+        try (var migration = new Migration(
+                new CopyContext(source, closed.namespace(), "", onProgress, messages::add),
+                List.of("closed"),
+                SystemClock.INSTANCE)) {
+            Awaiting.real(migration.follow());
+            assertThat(migration.statuses().get(0).problem()).contains("has stopped");
+        }
     }
 
     @Test

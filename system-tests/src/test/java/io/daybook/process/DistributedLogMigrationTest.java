@@ -57,13 +57,13 @@ class DistributedLogMigrationTest {
         try (var source = new DistributedLogCluster(directory.resolve("source"), 1, QUICK_START);
                 var target = new InstalledCluster(directory.resolve("target"))) {
             String metadata = target.start(QUICK_START);
-            shell = target.environment("-Xmx512m").with("JAVA_TOOL_OPTIONS=" + QUICK_START, "sh", "-ec");
+            shell = target.environment("-Xmx64m").with("JAVA_TOOL_OPTIONS=" + QUICK_START, "sh", "-ec");
             readGuide(source, metadata);
             String use = "use " + source.uri("messaging");
             var writer = source.startApplication("zkSessionTimeoutSeconds=10");
             var other = source.startApplication();
             orders.addAll(writer.run("bind " + source.uri("messaging") + " /ledgers", use, "write orders 50 10"));
-            List<String> history = other.run(use, "write history 10000 4000", "close history");
+            List<String> history = other.run(use, "write history 10000 4000", "close history", "fill 16 4 1000000");
 
             try (Daybook daybook = Daybook.connect(metadata)) {
                 assertThat(run("--dry-run").succeeded()).containsPattern("history +planned +10,?000");
@@ -89,6 +89,7 @@ class DistributedLogMigrationTest {
                         .isEqualTo(history);
                 assertThat(DistributedLogCluster.records(daybook.openReader("created/late")))
                         .isEqualTo(late);
+                assertThat(daybook.list("log-")).hasSize(16).allMatch(name -> tail(daybook, name) == 4);
                 assertThat(consumed).isPositive();
                 assertThat(DistributedLogCluster.records(daybook.openReader("orders", "billing")))
                         .isEqualTo(orders.subList(consumed, orders.size()));

@@ -22,7 +22,6 @@ class DistributedLogRateTest {
     private static final int LOGS = 1000;
     private static final int RECORDS = NumberProperty.asInt("daybook.records", 100);
     private static final int RECORD_BYTES = 1024;
-    private static final int OUTPUT_BUFFER_BYTES = NumberProperty.asInt("daybook.buffer", 1024);
     private static final int PAIRS = 3;
 
     @Test
@@ -30,7 +29,7 @@ class DistributedLogRateTest {
         try (var source = new DistributedLogCluster(directory.resolve("source"), 3);
                 var target = new InstalledCluster(directory.resolve("target"))) {
             String uri = source.uri("rate");
-            var writer = source.startApplication("writerOutputBufferSize=" + OUTPUT_BUFFER_BYTES);
+            var writer = source.startApplication();
             writer.run(
                     "bind " + uri + " /ledgers", "use " + uri, "fill %d %d %d".formatted(LOGS, RECORDS, RECORD_BYTES));
             writer.kill();

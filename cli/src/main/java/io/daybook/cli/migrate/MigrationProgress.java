@@ -56,8 +56,10 @@ final class MigrationProgress {
         await(migration.follow(), FOLLOW_INTERVAL, () -> {
             List<LogStatus> statuses = migration.statuses();
             System.err.printf(
-                    "follow: %,d records copied; %s%n",
-                    statuses.stream().mapToLong(LogStatus::copied).sum(), countStates(statuses));
+                    "follow: %,d records copied, at most %d s behind; %s%n",
+                    statuses.stream().mapToLong(LogStatus::copied).sum(),
+                    migration.lag().toSeconds(),
+                    countStates(statuses));
         });
     }
 

@@ -6,8 +6,10 @@ import io.daybook.cli.support.DefaultRelease;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.migrate.source.SourceConfig;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -48,10 +50,22 @@ final class SourceOptions {
 
     /** Returns the configuration, and downloads DistributedLog if necessary. */
     SourceConfig read() throws IOException {
+        if (settings != null && startsWithByteOrderMark(settings)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "%s starts with a byte order mark, so DistributedLog would misread it; save it as ASCII or ISO 8859-1"
+                            .formatted(settings));
+        }
         String jars = classPath != null
                 ? classPath
                 : DefaultRelease.of(StockRelease.Product.DISTRIBUTEDLOG, "--class-path")
                         .classPath(List.of());
         return new SourceConfig(SourceConfig.parseUri(uri), jars, settings, javaOptions);
+    }
+
+    private static boolean startsWithByteOrderMark(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            return HexFormat.of().formatHex(in.readNBytes(3)).matches("efbbbf|(feff|fffe).*");
+        }
     }
 }

@@ -91,12 +91,14 @@ public final class Progress implements AutoCloseable {
         }
     }
 
-    private String line(long now) {
+    String line(long now) {
         double seconds = (now - startNanos) / 1e9;
         double rate = done / seconds;
-        String left = total > 0 && rate > 0 ? ", %.0f s left".formatted((total - done) / rate) : "";
+        // A total can be an estimate that turns out too low.
+        boolean known = total > 0 && done <= total;
+        String left = known && rate > 0 ? ", %.0f s left".formatted((total - done) / rate) : "";
         return "%s: %,d%s %s, %,.0f/s%s"
-                .formatted(task, done, total > 0 ? " of %,d".formatted(total) : "", unit, rate, left);
+                .formatted(task, done, known ? " of %,d".formatted(total) : "", unit, rate, left);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.compare.StockRelease.Product;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Locale;
 
 /** Provides the jars of another system to a command whose user has given no class path. */
 public final class DefaultRelease {
@@ -21,7 +22,7 @@ public final class DefaultRelease {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "the program is not running from its source tree; specify a release of %s with %s"
-                            .formatted(product.release(), option));
+                            .formatted(product.name().toLowerCase(Locale.ROOT), option));
         }
         ReleaseDownload download = new ReleaseDownload(Path.of(home), product);
         if (!download.isComplete()) {

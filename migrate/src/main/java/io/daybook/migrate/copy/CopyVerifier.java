@@ -88,7 +88,7 @@ final class CopyVerifier {
     void checkComplete(SourceLog log, StreamInfo stream, Dlsn end) {
         String advice = CopyState.of(stream).cutover() == null
                 ? "run the copy again"
-                : "the log was written after the cutover, so stop its writer, and copy the log again with another --prefix";
+                : "the log was written after the cutover; unless you have gone back to it, stop its writer, and copy it again with another --prefix";
         Dlsn last =
                 log.lastCompleted().filter(position -> !position.isBefore(end)).orElse(log.head());
         // The last record is read even if it is truncated, because it shows that the log was written.

@@ -254,6 +254,10 @@ final class LogCopy {
             if (e.getCause() instanceof StreamException.NotFound) {
                 return Optional.empty();
             }
+            if (e.getCause() instanceof StreamException.Closed) {
+                throw new CopyException(
+                        "the client of Daybook has stopped; see its earlier error, and run the command again");
+            }
             throw e.getCause() instanceof StreamException.Invalid name
                     ? new CopyException(name.getMessage() + "; rename the log")
                     : e;

@@ -32,6 +32,8 @@ final class LogTask {
     private boolean permanent;
     private long verifiedNanos;
     private volatile LogStatus status;
+    private volatile long upToDateNanos;
+    private volatile boolean finished;
 
     LogTask(LogCopy log, ScheduledExecutorService workers, Consumer<String> messages, Clock clock) {
         this.log = log;
@@ -39,12 +41,18 @@ final class LogTask {
         this.messages = messages;
         this.clock = clock;
         this.verifiedNanos = clock.nanos();
+        this.upToDateNanos = verifiedNanos;
         this.status = log.status(null);
     }
 
     /** Returns the status after the latest step. May be called from any thread. */
     LogStatus status() {
         return status;
+    }
+
+    /** Returns the time since the start of the last successful poll. May be called from any thread. */
+    Duration lag() {
+        return finished ? Duration.ZERO : Duration.ofNanos(clock.nanos() - upToDateNanos);
     }
 
     LogCopy log() {
@@ -81,6 +89,7 @@ final class LogTask {
     private void schedulePoll(int backoff, CompletableFuture<Void> done) {
         if (permanent || (log.isCutOver() && problem == null)) {
             log.reset();
+            finished = true;
             done.complete(null);
             return;
         }
@@ -97,7 +106,9 @@ final class LogTask {
     private boolean poll() {
         long copiedBefore = status.copied();
         boolean succeeded = attempt(() -> {
+            long startNanos = clock.nanos();
             log.copy(true);
+            upToDateNanos = startNanos;
             if (clock.nanos() - verifiedNanos >= VERIFY_INTERVAL.toNanos()) {
                 log.verifyNew();
                 verifiedNanos = clock.nanos();
@@ -147,6 +158,8 @@ final class LogTask {
     }
 
     private void reportFailure() {
-        messages.accept("log '%s' failed: %s".formatted(status.log(), problem));
+        if (!workers.isShutdown()) {
+            messages.accept("log '%s' failed: %s".formatted(status.log(), problem));
+        }
     }
 }

@@ -18,14 +18,18 @@ import java.util.function.ToLongFunction;
  * Migrates the logs of a DistributedLog namespace. Each phase runs for all logs on a fixed number of threads, and a log
  * that fails is left out of the later phases. Futures complete on those threads.
  *
- * <p>Thread safety: start a phase only after the previous one has completed. {@link #statuses} and {@link #close} may
- * be called at any time.
+ * <p>Thread safety: start a phase only after the previous one has completed. {@link #statuses}, {@link #lag} and
+ * {@link #close} may be called at any time.
  */
 public final class Migration implements AutoCloseable {
     /** The start of a copier's owner address, by which it recognizes the owners that it may fence. */
     public static final String OWNER_NAME = "migration process";
 
-    private static final int WORKERS = 16;
+    /** A worker holds several pages and appends, each of which can have a record of 1 MiB. */
+    private static final long HEAP_BYTES_PER_WORKER = 15 << 20;
+
+    private static final int WORKERS =
+            (int) Math.max(1, Math.min(16, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_WORKER));
     private static final Duration LIST_INTERVAL = Duration.ofSeconds(10);
 
     /** A step that is applied to all logs. */
@@ -128,6 +132,14 @@ public final class Migration implements AutoCloseable {
                         .accept("warning: cannot list the logs: %s (retrying)".formatted(failure.getMessage()));
             }
         }
+    }
+
+    /** Returns the longest time since a followed log was last known to be up to date. */
+    public Duration lag() {
+        return tasks.values().stream()
+                .map(LogTask::lag)
+                .max(Duration::compareTo)
+                .orElse(Duration.ZERO);
     }
 
     /** Returns the status of each log, sorted by name. */

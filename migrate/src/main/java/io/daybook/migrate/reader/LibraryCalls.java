@@ -31,14 +31,23 @@ final class LibraryCalls {
             if (cause instanceof LinkageError) {
                 return new SourceException(
                         SourceException.Kind.INVALID,
-                        "the class path must have distributedlog-core 4.7 or later with all its dependencies; correct --class-path (%s)"
-                                .formatted(cause));
+                        "cannot load %s; --class-path must have the jars of distributedlog-core 4.7 or later and its dependencies, as in 'DIRECTORY/*'"
+                                .formatted(
+                                        cause instanceof NoClassDefFoundError
+                                                ? "the class " + cause.getMessage()
+                                                : cause));
+            }
+            if (String.valueOf(cause.getMessage()).startsWith("No bkdl config bound")) {
+                return new SourceException(
+                        SourceException.Kind.NOT_FOUND, "no namespace is bound there; check the path of the URI");
             }
             String type = cause.getClass().getSimpleName();
             switch (type) {
                 case "ExecutionException", "CompletionException" -> {}
                 case "TimeoutException" ->
                     messages.add("no response in time; check DistributedLog's ZooKeeper and bookies");
+                case "ConnectionLossException" ->
+                    messages.add("no connection; check the address, and that ZooKeeper is running");
                 default ->
                     messages.add(
                             Objects.requireNonNullElse(cause.getMessage(), type).strip());

@@ -112,13 +112,17 @@ final class LogSegmentScan {
 
     private static SourceException unreadable(LogSegmentMetadata segment, long entry, Exception failure) {
         SourceException cause = LibraryCalls.translate(failure);
-        // DistributedLog's message has only the number of BookKeeper's error.
-        String reason = failure.getCause() instanceof BKTransmitException refused
-                ? BKException.getMessage(refused.getBKResultCode())
-                        + "; check the source's bookies, and digestPw in --source-config"
-                : cause.getMessage();
+        SourceException.Kind kind = cause.kind();
+        String reason = cause.getMessage();
+        if (failure.getCause() instanceof BKTransmitException refused) {
+            // DistributedLog's message has only the number of BookKeeper's error.
+            boolean denied = refused.getBKResultCode() == BKException.Code.UnauthorizedAccessException;
+            kind = denied ? SourceException.Kind.INVALID : kind;
+            reason = BKException.getMessage(refused.getBKResultCode())
+                    + (denied ? "; correct digestPw in --source-config" : "; check the source's bookies");
+        }
         return new SourceException(
-                cause.kind(),
+                kind,
                 "cannot read segment %d (ledger %d) from entry %d on: %s"
                         .formatted(segment.getLogSegmentSequenceNumber(), segment.getLogSegmentId(), entry, reason));
     }

@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.StringJoiner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -22,6 +23,7 @@ import org.apache.distributedlog.DistributedLogConfiguration;
 import org.apache.distributedlog.LogRecord;
 import org.apache.distributedlog.LogRecordSet;
 import org.apache.distributedlog.LogRecordWithDLSN;
+import org.apache.distributedlog.LogSegmentMetadata;
 import org.apache.distributedlog.ZooKeeperClient;
 import org.apache.distributedlog.ZooKeeperClientBuilder;
 import org.apache.distributedlog.api.AsyncLogReader;
@@ -29,6 +31,7 @@ import org.apache.distributedlog.api.AsyncLogWriter;
 import org.apache.distributedlog.api.DistributedLogManager;
 import org.apache.distributedlog.api.namespace.Namespace;
 import org.apache.distributedlog.api.namespace.NamespaceBuilder;
+import org.apache.distributedlog.exceptions.ReadCancelledException;
 import org.apache.distributedlog.impl.federated.FederatedZKLogMetadataStore;
 import org.apache.distributedlog.impl.metadata.BKDLConfig;
 import org.apache.distributedlog.io.CompressionCodec;
@@ -41,6 +44,7 @@ import org.apache.distributedlog.metadata.DLMetadata;
 public final class LogApplication {
     private static final int THREADS = 16;
     private static final int READ_RECORDS_MAX = 1000;
+    private static final int READ_ATTEMPTS_MAX = 10;
 
     private final DistributedLogConfiguration configuration = new DistributedLogConfiguration();
     private final Map<String, DistributedLogManager> logs = new HashMap<>();
@@ -104,11 +108,7 @@ public final class LogApplication {
             case "metadata" -> namespace.getNamespaceDriver().getMetadataAccessor(name)
                     .createOrUpdateMetadata(words[2].getBytes(UTF_8));
             case "commit" -> log(name).getSubscriptionsStore().advanceCommitPosition(words[2], parse(words[3])).get();
-            case "resume" -> {
-                AsyncLogReader reader = log(name).getAsyncLogReaderWithLock(words[2]).get();
-                result.add(format(reader.readNext().get()));
-                reader.asyncClose().get();
-            }
+            case "resume" -> read(() -> log(name).getAsyncLogReaderWithLock(words[2]).get(), DLSN.InitialDLSN, result);
             case "read" -> read(name, result);
             case "serialize" -> result.add(parse(name).serialize());
             case "ledgers" -> log(name).getLogSegments().forEach(each -> result.add("" + each.getLogSegmentId()));
@@ -171,14 +171,37 @@ public final class LogApplication {
 
     private void read(String name, StringJoiner result) throws Exception {
         try (DistributedLogManager log = namespace.openLog(name)) {
-            DLSN last = log.getLastDLSN();
-            AsyncLogReader reader = log.openAsyncLogReader(DLSN.InitialDLSN).get();
-            LogRecordWithDLSN record;
-            do {
-                record = reader.readNext().get();
-                result.add(format(record));
-            } while (record.getDlsn().compareTo(last) < 0);
-            reader.asyncClose().get();
+            for (LogSegmentMetadata segment : log.getLogSegments()) {
+                if (!segment.isTruncated() && segment.getRecordCount() > 0) {
+                    read(() -> log.openAsyncLogReader(segment.getFirstDLSN()).get(), segment.getLastDLSN(), result);
+                }
+            }
+        }
+    }
+
+    /**
+     * Reads at least one record, and stops at {@code last}. DistributedLog's read-ahead sometimes cancels its own read
+     * when it moves to the next segment. A new reader then starts again.
+     */
+    private static void read(Callable<AsyncLogReader> open, DLSN last, StringJoiner result) throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            AsyncLogReader reader = open.call();
+            try {
+                StringJoiner records = new StringJoiner(" ");
+                LogRecordWithDLSN record;
+                do {
+                    record = reader.readNext().get();
+                    records.add(format(record));
+                } while (record.getDlsn().compareTo(last) < 0);
+                result.merge(records);
+                return;
+            } catch (ExecutionException failure) {
+                if (!(failure.getCause() instanceof ReadCancelledException) || attempt == READ_ATTEMPTS_MAX) {
+                    throw failure;
+                }
+            } finally {
+                reader.asyncClose().get();
+            }
         }
     }
 
