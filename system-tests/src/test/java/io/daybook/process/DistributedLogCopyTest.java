@@ -12,6 +12,7 @@ import io.daybook.migrate.copy.Migration;
 import io.daybook.migrate.copy.Migration.Phase;
 import io.daybook.migrate.source.Dlsn;
 import io.daybook.migrate.source.SourceConfig;
+import io.daybook.migrate.source.SourceException;
 import io.daybook.migrate.source.SourceNamespace;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
@@ -288,7 +289,7 @@ class DistributedLogCopyTest {
 
     @Test
     void storesEachRecordOnceIfASecondCopierTakesOver() {
-        List<String> written = application.run("write twice 300 20000", "close twice");
+        List<String> written = application.run("write twice 300 20000", "end twice", "close twice");
         AtomicInteger pages = new AtomicInteger();
         onProgress = records -> {
             if (pages.incrementAndGet() == 3) {
@@ -349,6 +350,35 @@ class DistributedLogCopyTest {
             Awaiting.real(migration.follow());
             assertThat(migration.statuses().get(0).problem()).contains("has stopped");
         }
+    }
+
+    @Test
+    void resumesAVerificationAtItsLastStep() {
+        for (int i = 0; i < 6; i++) {
+            application.run("write-set long 20000");
+        }
+        application.run("close long");
+        run(List.of("long"), Phase.COPY);
+        AtomicInteger compared = new AtomicInteger();
+        onProgress = records -> {
+            if (compared.addAndGet((int) records) > 110_000) {
+                throw new SourceException(SourceException.Kind.INVALID, "stopped");
+            }
+        };
+        assertThat(run(List.of("long"), Phase.PLAN, Phase.VERIFY_NEW).get(0).problem())
+                .isEqualTo("stopped");
+        onProgress = records -> {};
+
+        assertThat(copy("long").verified()).isEqualTo(20_000);
+    }
+
+    @Test
+    void refusesTheCutoverOfAWrittenLogEvenIfItsStreamWasSealed() {
+        application.run("write early 1 10", "close early", "open early");
+        copy("early");
+        daybook.seal("early");
+
+        assertThat(run(List.of("early"), Phase.CUT_OVER).get(0).problem()).contains("lock");
     }
 
     @Test

@@ -2,8 +2,10 @@ package io.daybook.migrate.copy;
 
 import io.daybook.migrate.source.Dlsn;
 import io.daybook.migrate.source.SourceLog;
+import io.daybook.stream.StreamException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /** Keeps the cursors of one stream at the positions of its log's subscribers. For use by one thread at a time. */
@@ -11,8 +13,12 @@ final class CursorCopy {
     /** The positions that this object has stored, by subscriber. */
     private final Map<String, CopyMark> stored = new HashMap<>();
 
-    /** Creates the missing cursors, and moves those whose subscribers have moved. */
-    void update(SourceLog log, TargetStream target, Consumer<String> warnings) {
+    /**
+     * Creates the missing cursors, and moves those whose subscribers have moved.
+     *
+     * @param mayRewind false in a follower, whose positions can be older than those of a concurrent cutover
+     */
+    void update(SourceLog log, TargetStream target, boolean mayRewind, Consumer<String> warnings) {
         stored.keySet().retainAll(log.subscribers().keySet());
         for (Map.Entry<String, Dlsn> subscriber : log.subscribers().entrySet()) {
             String name = subscriber.getKey();
@@ -35,9 +41,17 @@ final class CursorCopy {
             if (target.state().cutover() != null) {
                 return;
             }
-            target.stream()
-                    .moveCursor(name, offset, /* reset= */ true, /* takeOver= */ false)
-                    .join();
+            try {
+                target.stream()
+                        .moveCursor(name, offset, mayRewind, /* takeOver= */ false)
+                        .join();
+            } catch (CompletionException e) {
+                if (mayRewind || !(e.getCause() instanceof StreamException.Invalid)) {
+                    throw e;
+                }
+                warnings.accept(
+                        "cursor '%s' is ahead of its subscriber; the cutover sets its final position".formatted(name));
+            }
             stored.put(name, new CopyMark(offset, position));
         }
     }

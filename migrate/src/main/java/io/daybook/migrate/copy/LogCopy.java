@@ -25,6 +25,9 @@ final class LogCopy {
     /** Half of the space of a stream's properties. */
     private static final int METADATA_CHARS_MAX = 2048;
 
+    /** The most records that a verification repeats after a failure. */
+    private static final int VERIFY_STEP_RECORDS = 100_000;
+
     private final CopyContext context;
     private final CopyVerifier verifier;
     private final CursorCopy cursors = new CursorCopy();
@@ -94,18 +97,17 @@ final class LogCopy {
         copy(describe(), following);
     }
 
-    private void copy(SourceLog log, boolean following) {
+    /** Returns whether the log is known to have ended. */
+    private boolean copy(SourceLog log, boolean following) {
         // A stream learns its last txid only from a record, so the last record is copied even if it is truncated.
-        Dlsn first = log.lastCompleted()
-                .filter(last -> !log.hasOpenSegment())
-                .orElse(log.head())
-                .min(log.head());
+        Dlsn first = log.lastCompleted().orElse(log.head()).min(log.head());
+
         TargetStream stream = openTarget(first);
         noteOffsets(stream);
         if (stream.state().cutover() != null) {
             stream.release();
             verifier.checkComplete(log, stream.info(), stream.end().dlsn());
-            return;
+            return log.ended();
         }
         long copiedBefore = copied;
         boolean ended = copyRecords(log, stream, first);
@@ -118,7 +120,8 @@ final class LogCopy {
         }
         noteState(log, stream.info());
         noteOffsets(stream);
-        cursors.update(log, stream, this::warn);
+        cursors.update(log, stream, !following, this::warn);
+        return ended;
     }
 
     /** Returns whether the log has ended. */
@@ -168,14 +171,20 @@ final class LogCopy {
         if (unverifiedRecords() > 0) {
             SourceLog log = describe();
             TargetStream stream = openTarget(log.head());
-            if (stream.state().cutover() == null) {
-                verifier.compare(
-                        log,
-                        stream.stream(),
-                        stream.state().verified(),
-                        stream.end().offset(),
-                        this::onVerified);
-                stream.advance(CopyState.VERIFIED, stream.end());
+            while (stream.state().cutover() == null
+                    && stream.state().verified().offset() < stream.end().offset()) {
+                CopyMark from = stream.state().verified();
+                long limit = from.offset() + VERIFY_STEP_RECORDS;
+                CopyMark to =
+                        limit < stream.end().offset() ? DlsnSearch.end(stream.stream(), from, limit) : stream.end();
+                if (!from.dlsn().isBefore(to.dlsn())) {
+                    throw new CopyException(
+                            "stream '%s' has other records after offset %d; to copy the log again, rename it"
+                                    .formatted(streamName, from.offset()));
+                }
+                verifier.compare(log, stream.stream(), from, to.offset(), this::onVerified);
+                stream.advance(CopyState.VERIFIED, to);
+                noteOffsets(stream);
             }
             noteOffsets(stream);
         }
@@ -202,15 +211,15 @@ final class LogCopy {
     void cutOver() {
         SourceLog log = describe();
         cursors.clear();
-        copy(log, false);
+        boolean ended = copy(log, false);
         verifyNew();
         if (isCutOver()) {
             return;
         }
         TargetStream stream = openTarget(log.head());
-        if (!stream.info().sealed()) {
+        if (!ended) {
             checkNoWriter(log);
-            if (stream.info().owner() != null) {
+            if (!stream.info().sealed() && stream.info().owner() != null) {
                 // A copier that follows the log, or a killed one, would make the application wait.
                 stream.acquire();
                 stream.release();
@@ -328,6 +337,11 @@ final class LogCopy {
 
     boolean isCutOver() {
         return state.equals("cutover");
+    }
+
+    /** Returns a number that grows with the work that a failure cannot undo. */
+    long storedProgress() {
+        return endOffset + verifiedOffset;
     }
 
     long storedRecords() {

@@ -65,10 +65,10 @@ final class LogTask {
     }
 
     private CompletableFuture<Void> run(Consumer<LogCopy> step, int failures) {
-        long storedBefore = status.endOffset();
+        long progressBefore = log.storedProgress();
         return CompletableFuture.supplyAsync(() -> attempt(() -> step.accept(log)), after(failures))
                 .thenCompose(succeeded -> {
-                    int inARow = status.endOffset() > storedBefore ? 1 : failures + 1;
+                    int inARow = log.storedProgress() > progressBefore ? 1 : failures + 1;
                     if (!succeeded && !permanent && inARow < ATTEMPTS_MAX) {
                         return run(step, inARow);
                     }
@@ -153,7 +153,6 @@ final class LogTask {
     private static boolean isPermanent(Throwable failure) {
         return failure instanceof CopyException
                 || failure instanceof StreamException.TooLarge
-                || failure instanceof StreamException.SealedStream
                 || (failure instanceof SourceException source && source.kind() != SourceException.Kind.UNREADABLE);
     }
 

@@ -81,10 +81,23 @@ class TargetStreamTest {
         TargetStream late = copyOf(10);
         new TargetStream(stream, ORIGIN).advance(CopyState.CUTOVER, late.end());
 
-        new CursorCopy().update(new SourceLog(List.of(), Map.of("reader", dlsn(3)), false, ""), late, warning -> {});
+        new CursorCopy()
+                .update(new SourceLog(List.of(), Map.of("reader", dlsn(3)), false, ""), late, true, warning -> {});
 
         assertThatThrownBy(() -> append(late, 10, 11)).hasMessageContaining("has cut the log over");
         assertThat(stream.cursors().join()).isEmpty();
+    }
+
+    @Test
+    void rewindsACursorOnlyIfThatIsAllowed() {
+        TargetStream target = copyOf(10);
+        stream.moveCursor("reader", 7, false, false).join();
+        SourceLog log = new SourceLog(List.of(), Map.of("reader", dlsn(3)), false, "");
+
+        new CursorCopy().update(log, target, false, warning -> {});
+        assertThat(stream.cursors().join().get(0).offset()).isEqualTo(7);
+        new CursorCopy().update(log, target, true, warning -> {});
+        assertThat(stream.cursors().join().get(0).offset()).isEqualTo(3);
     }
 
     @Test
