@@ -382,6 +382,18 @@ class DistributedLogCopyTest {
     }
 
     @Test
+    void copiesALiveLogThatWasTruncatedPastALostLedger() throws Exception {
+        application.run("write healed 2 10", "close healed");
+        List<String> written = application.run("write healed 2 10", "write healed 2 10", "truncate healed 2:0:0");
+        cluster.deleteNode("/ledgers/00/0000/L%04d"
+                .formatted(Long.parseLong(application.run("ledgers healed").get(0))));
+
+        copy("healed");
+
+        assertThat(stored("healed")).containsAll(written.subList(0, 2));
+    }
+
+    @Test
     void copiesAFederatedNamespace() throws IOException {
         var federated = cluster.startApplication("federatedMaxLogsPerSubnamespace=1");
         federated.run("bind " + cluster.uri("federated") + " /ledgers", "use " + cluster.uri("federated"));

@@ -16,7 +16,7 @@ final class CursorCopy {
     /**
      * Creates the missing cursors, and moves those whose subscribers have moved.
      *
-     * @param mayRewind false in a follower, whose positions can be older than those of a concurrent cutover
+     * @param mayRewind true only in the cutover, because the positions of a concurrent copier can be older
      */
     void update(SourceLog log, TargetStream target, boolean mayRewind, Consumer<String> warnings) {
         stored.keySet().retainAll(log.subscribers().keySet());

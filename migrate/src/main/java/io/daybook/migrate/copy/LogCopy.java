@@ -54,6 +54,12 @@ final class LogCopy {
     /** Valid while the log has that ledger: DistributedLog reuses the sequence number of an empty segment. */
     private record ScanEnd(long ledger, Dlsn position) {}
 
+    private enum Pass {
+        SINGLE,
+        POLL,
+        CUTOVER
+    }
+
     LogCopy(CopyContext context, String name) {
         this.context = context;
         this.verifier = new CopyVerifier(context.source());
@@ -80,8 +86,9 @@ final class LogCopy {
         Optional<TargetStream> existing = findStream().map(stream -> new TargetStream(stream, origin));
         if (!isCutOver()) {
             existing.ifPresent(stream -> verifier.checkSameLog(log, stream));
-            Dlsn next =
-                    existing.map(stream -> stream.end().dlsn().max(log.head())).orElse(log.head());
+            Dlsn next = existing.map(stream -> stream.end().dlsn())
+                    .orElse(Dlsn.INITIAL)
+                    .max(firstToCopy(log));
             try (SourceScan scan = context.source().scan(log, next)) {
                 scan.next();
             }
@@ -94,13 +101,12 @@ final class LogCopy {
      * @param following whether another call follows soon, so that the writer of a live log should stay open
      */
     void copy(boolean following) {
-        copy(describe(), following);
+        copy(describe(), following ? Pass.POLL : Pass.SINGLE);
     }
 
     /** Returns whether the log is known to have ended. */
-    private boolean copy(SourceLog log, boolean following) {
-        // A stream learns its last txid only from a record, so the last record is copied even if it is truncated.
-        Dlsn first = log.lastCompleted().orElse(log.head()).min(log.head());
+    private boolean copy(SourceLog log, Pass pass) {
+        Dlsn first = firstToCopy(log);
 
         TargetStream stream = openTarget(first);
         noteOffsets(stream);
@@ -115,13 +121,28 @@ final class LogCopy {
         copyMetadata(log, stream);
         if (ended) {
             stream.seal();
-        } else if (!following || (copied == copiedBefore && !log.hasOpenSegment())) {
+        } else if (pass != Pass.POLL || (copied == copiedBefore && !log.hasOpenSegment())) {
             stream.release();
         }
         noteState(log, stream.info());
         noteOffsets(stream);
-        cursors.update(log, stream, !following, this::warn);
+        cursors.update(log, stream, pass == Pass.CUTOVER, this::warn);
         return ended;
+    }
+
+    /** A stream learns its last txid only from a record, so the last record is copied even if it is truncated. */
+    private Dlsn firstToCopy(SourceLog log) {
+        Dlsn first = log.lastCompleted().orElse(log.head()).min(log.head());
+        if (!first.isBefore(log.head()) || !log.hasOpenSegment()) {
+            return first;
+        }
+        if (scanEnd != null && !scanEnd.position().isBefore(log.head())) {
+            return log.head();
+        }
+        // The truncated segment may be unreadable, and is not needed if the open one has a record.
+        try (SourceScan scan = context.source().scan(log, log.head())) {
+            return scan.next().isEmpty() ? first : log.head();
+        }
     }
 
     /** Returns whether the log has ended. */
@@ -211,7 +232,7 @@ final class LogCopy {
     void cutOver() {
         SourceLog log = describe();
         cursors.clear();
-        boolean ended = copy(log, false);
+        boolean ended = copy(log, Pass.CUTOVER);
         verifyNew();
         if (isCutOver()) {
             return;
@@ -292,6 +313,7 @@ final class LogCopy {
     void reset() {
         if (target != null) {
             target.close();
+            endOffset = Math.max(endOffset, target.acknowledgedOffset());
         }
         target = null;
         scanEnd = null;

@@ -3,6 +3,7 @@ package io.daybook.migrate.copy;
 import io.daybook.migrate.source.Dlsn;
 import io.daybook.migrate.source.SourceRecord;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
@@ -38,12 +39,13 @@ final class TargetStream implements AutoCloseable {
 
     private final LogStream stream;
     private final String origin;
-    private final Deque<CompletableFuture<?>> appends = new ArrayDeque<>();
+    private final Deque<CompletableFuture<AppendResult>> appends = new ArrayDeque<>();
     private StreamInfo info;
     private CopyState state;
     private CopyMark end;
     private @Nullable StreamWriter writer;
     private long lastTxid;
+    private long acknowledgedOffset;
 
     TargetStream(LogStream stream, String origin) {
         this.stream = stream;
@@ -155,6 +157,9 @@ final class TargetStream implements AutoCloseable {
      * @return the number of appended records
      */
     int append(List<SourceRecord> records, Consumer<SourceRecord> onRaisedTxid) {
+        if (info.sealed()) {
+            throw changedBeforeCutover("was sealed at offset " + info.tail());
+        }
         StreamWriter current = acquire();
         List<LogRecord> batch = new ArrayList<>(records.size());
         for (SourceRecord record : records) {
@@ -176,13 +181,18 @@ final class TargetStream implements AutoCloseable {
         return batch.size();
     }
 
+    /** Returns an offset before which the records are known to be stored, even after a failure. */
+    long acknowledgedOffset() {
+        return acknowledgedOffset;
+    }
+
     void flush() {
         awaitAppends(0);
     }
 
     private void awaitAppends(int remaining) {
         while (appends.size() > remaining) {
-            appends.remove().join();
+            acknowledgedOffset = appends.remove().join().lastOffset() + 1;
         }
     }
 

@@ -101,6 +101,17 @@ class TargetStreamTest {
     }
 
     @Test
+    void failsPermanentlyOnlyIfTheStreamWasKnownToBeSealed() {
+        TargetStream unaware = copyOf(10);
+        new TargetStream(stream, ORIGIN).seal();
+
+        assertThatThrownBy(() -> append(unaware, 10, 11)).hasCauseInstanceOf(StreamException.SealedStream.class);
+        assertThat(unaware.acknowledgedOffset()).isEqualTo(10);
+        assertThatThrownBy(() -> append(new TargetStream(stream, ORIGIN), 10, 11))
+                .isInstanceOf(CopyException.class);
+    }
+
+    @Test
     void refusesTheCopyOfAnotherLog() {
         assertThatThrownBy(() -> new TargetStream(stream, ORIGIN + "b")).hasMessageContainingAll(ORIGIN, "--prefix");
     }
