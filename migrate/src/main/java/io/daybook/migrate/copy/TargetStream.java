@@ -157,7 +157,8 @@ final class TargetStream implements AutoCloseable {
      * @return the number of appended records
      */
     int append(List<SourceRecord> records, Consumer<SourceRecord> onRaisedTxid) {
-        if (info.sealed()) {
+        // If the stream has more records than this object knows, another copier may have completed it.
+        if (info.sealed() && end.offset() >= info.tail()) {
             throw changedBeforeCutover("was sealed at offset " + info.tail());
         }
         StreamWriter current = acquire();

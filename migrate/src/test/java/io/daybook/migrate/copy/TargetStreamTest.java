@@ -103,11 +103,12 @@ class TargetStreamTest {
     @Test
     void failsPermanentlyOnlyIfTheStreamWasKnownToBeSealed() {
         TargetStream unaware = copyOf(10);
-        new TargetStream(stream, ORIGIN).seal();
+        copyOf(11).seal();
+        unaware.truncate(dlsn(5));
 
         assertThatThrownBy(() -> append(unaware, 10, 11)).hasCauseInstanceOf(StreamException.SealedStream.class);
         assertThat(unaware.acknowledgedOffset()).isEqualTo(10);
-        assertThatThrownBy(() -> append(new TargetStream(stream, ORIGIN), 10, 11))
+        assertThatThrownBy(() -> append(new TargetStream(stream, ORIGIN), 11, 12))
                 .isInstanceOf(CopyException.class);
     }
 
