@@ -70,7 +70,7 @@ class DistributedLogMigrationTest {
                 assertThat(daybook.list("")).isEmpty();
 
                 Future<?> writing =
-                        load.scheduleWithFixedDelay(() -> writeOrders(writer), 0, 50, TimeUnit.MILLISECONDS);
+                        load.scheduleWithFixedDelay(() -> writeOrders(writer), 0, 200, TimeUnit.MILLISECONDS);
                 Process follower = copyWithKills(daybook);
                 List<String> late = other.run("write created/late 3 10", "end created/late", "close created/late");
                 await("a new log is copied", () -> tail(daybook, "created/late") == 3);

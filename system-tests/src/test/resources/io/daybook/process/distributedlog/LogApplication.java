@@ -191,7 +191,10 @@ public final class LogApplication {
                 LogRecordWithDLSN record;
                 do {
                     record = reader.readNext().get();
-                    records.add(format(record));
+                    // A recovered segment can end with a control record, so the reader can pass its last DLSN.
+                    if (records.length() == 0 || record.getDlsn().compareTo(last) <= 0) {
+                        records.add(format(record));
+                    }
                 } while (record.getDlsn().compareTo(last) < 0);
                 result.merge(records);
                 return;
