@@ -90,7 +90,8 @@ public record StockRelease(Product product, List<Path> jars) {
 
     private @Nullable String productJarName() {
         for (Path jar : jars) {
-            String name = jar.getFileName().toString();
+            // BookKeeper's binary distribution starts the name of each jar with its group id.
+            String name = jar.getFileName().toString().replaceFirst("^org\\.apache\\.\\w+-", "");
             if (name.startsWith(product.artifact + "-") && name.endsWith(".jar")) {
                 return name;
             }

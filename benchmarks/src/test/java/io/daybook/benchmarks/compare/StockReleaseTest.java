@@ -39,6 +39,14 @@ final class StockReleaseTest {
     }
 
     @Test
+    void recognizesTheJarsOfTheBinaryDistribution() {
+        assertThat(StockRelease.fromClassPath(
+                                Product.BOOKKEEPER, "/lib/org.apache.bookkeeper-bookkeeper-server-4.17.3.jar")
+                        .version())
+                .isEqualTo("4.17.3");
+    }
+
+    @Test
     void rejectsClassPathWithoutServerJar() {
         assertThatThrownBy(() -> StockRelease.fromClassPath(Product.BOOKKEEPER, directory + "/*"))
                 .isInstanceOf(IllegalArgumentException.class)
