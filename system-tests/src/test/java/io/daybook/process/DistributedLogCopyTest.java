@@ -163,6 +163,56 @@ class DistributedLogCopyTest {
         List<String> later = application.run("write gone 2 10", "close gone");
         copy("gone");
         assertThat(stored("gone")).isEqualTo(later);
+
+        List<String> unseen =
+                application.run("write gone 3 10", "close gone", "end gone", "truncate gone 9:0:0", "close gone");
+        assertThat(copy("gone").copied()).isOne();
+        assertThat(stored("gone")).isEmpty();
+        assertThat(daybook.txids("gone").last()).hasValue(txid(unseen.get(2)));
+        assertThat(daybook.describe("gone").sealed()).isTrue();
+    }
+
+    @Test
+    void keepsTheLastTxidIfTheTruncatedSegmentsEndWithControlRecords() throws IOException {
+        var crashing = cluster.startApplication("writeLockEnabled=false");
+        List<String> written =
+                crashing.run("use " + cluster.uri("logs"), "write recovered 5 10", "control recovered 9");
+        crashing.kill();
+        application.run("truncate recovered 1:6:0", "close recovered");
+        assertThat(source.describe("recovered").segments().get(0).last())
+                .isGreaterThan(Dlsn.parse(written.get(4).split("/", -1)[0]));
+
+        copy("recovered");
+
+        assertThat(stored("recovered")).isEmpty();
+        assertThat(daybook.txids("recovered").last()).hasValue(txid(written.get(4)));
+        application.run("truncate recovered 2:0:0", "close recovered");
+        assertThat(copy("recovered").copied()).isZero();
+        assertThat(run(List.of("recovered"), Phase.CUT_OVER, Phase.VERIFY_ALL)
+                        .get(0)
+                        .state())
+                .isEqualTo("cutover");
+    }
+
+    @Test
+    void searchesEarlierSegmentsForTheLastTxidButNotAcrossAGap() throws Exception {
+        var crashing = cluster.startApplication("writeLockEnabled=false");
+        crashing.run("use " + cluster.uri("logs"));
+        for (String log : List.of("holed", "whole")) {
+            crashing.run(
+                    "write " + log + " 2 10",
+                    "close " + log,
+                    "write " + log + " 2 10",
+                    "close " + log,
+                    "control " + log + " 2");
+        }
+        crashing.kill();
+        application.run("truncate holed 9:0:0", "close holed", "truncate whole 9:0:0", "close whole");
+        cluster.deleteNode("/logs/holed/<default>/ledgers/logrecs_000000000000000002");
+
+        assertThat(copy("holed").copied()).isZero();
+        assertThat(copy("whole").copied()).isOne();
+        assertThat(daybook.txids("whole").last()).hasValue(8);
     }
 
     @Test

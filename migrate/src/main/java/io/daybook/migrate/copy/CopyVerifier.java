@@ -89,10 +89,9 @@ final class CopyVerifier {
         String advice = CopyState.of(stream).cutover() == null
                 ? "run the copy again"
                 : "the log was written after the cutover; unless you have gone back to it, stop its writer, and copy it again with another --prefix";
-        Dlsn last =
-                log.lastCompleted().filter(position -> !position.isBefore(end)).orElse(log.head());
+
         // The last record is read even if it is truncated, because it shows that the log was written.
-        try (SourceScan scan = source.scan(log, end.max(log.head().min(last)))) {
+        try (SourceScan scan = source.scan(log, end.max(source.headOrLastRecord(log, end)))) {
             List<SourceRecord> missing = scan.next();
             if (!missing.isEmpty()) {
                 throw new CopyException("stream '%s' lacks the records from DLSN %s on; %s"

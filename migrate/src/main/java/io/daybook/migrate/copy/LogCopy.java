@@ -86,10 +86,8 @@ final class LogCopy {
         Optional<TargetStream> existing = findStream().map(stream -> new TargetStream(stream, origin));
         if (!isCutOver()) {
             existing.ifPresent(stream -> verifier.checkSameLog(log, stream));
-            Dlsn next = existing.map(stream -> stream.end().dlsn())
-                    .orElse(Dlsn.INITIAL)
-                    .max(firstToCopy(log));
-            try (SourceScan scan = context.source().scan(log, next)) {
+            Dlsn next = existing.map(stream -> stream.end().dlsn()).orElse(Dlsn.INITIAL);
+            try (SourceScan scan = context.source().scan(log, next.max(firstToCopy(log, next)))) {
                 scan.next();
             }
         }
@@ -106,9 +104,7 @@ final class LogCopy {
 
     /** Returns whether the log is known to have ended. */
     private boolean copy(SourceLog log, Pass pass) {
-        Dlsn first = firstToCopy(log);
-
-        TargetStream stream = openTarget(first);
+        TargetStream stream = openTarget(log);
         noteOffsets(stream);
         if (stream.state().cutover() != null) {
             stream.release();
@@ -116,7 +112,7 @@ final class LogCopy {
             return log.ended();
         }
         long copiedBefore = copied;
-        boolean ended = copyRecords(log, stream, first);
+        boolean ended = copyRecords(log, stream);
         stream.truncate(log.head());
         copyMetadata(log, stream);
         if (ended) {
@@ -131,32 +127,24 @@ final class LogCopy {
     }
 
     /** A stream learns its last txid only from a record, so the last record is copied even if it is truncated. */
-    private Dlsn firstToCopy(SourceLog log) {
-        Dlsn first = log.lastCompleted().orElse(log.head()).min(log.head());
-        if (!first.isBefore(log.head()) || !log.hasOpenSegment()) {
-            return first;
-        }
-        if (scanEnd != null && !scanEnd.position().isBefore(log.head())) {
-            return log.head();
-        }
-        // The truncated segment may be unreadable, and is not needed if the open one has a record.
-        try (SourceScan scan = context.source().scan(log, log.head())) {
-            return scan.next().isEmpty() ? first : log.head();
-        }
+    private Dlsn firstToCopy(SourceLog log, Dlsn copiedEnd) {
+        return context.source().headOrLastRecord(log, copiedEnd);
     }
 
     /** Returns whether the log has ended. */
-    private boolean copyRecords(SourceLog log, TargetStream stream, Dlsn first) {
+    private boolean copyRecords(SourceLog log, TargetStream stream) {
         ScanEnd previous = scanEnd;
-        Dlsn from = first;
+        Dlsn from = stream.end().dlsn();
         if (previous != null && log.segments().stream().anyMatch(segment -> segment.ledger() == previous.ledger())) {
             from = from.max(previous.position());
         } else {
             verifier.checkSameLog(log, stream);
         }
+        Dlsn first = firstToCopy(log, from);
         // Truncating first means that the stream has no hole if the log was truncated beyond the copy.
         stream.truncate(first);
-        try (SourceScan scan = context.source().scan(log, from.max(stream.end().dlsn()))) {
+        try (SourceScan scan =
+                context.source().scan(log, from.max(first).max(stream.end().dlsn()))) {
             for (List<SourceRecord> records = scan.next(); !records.isEmpty(); records = scan.next()) {
                 int appended = stream.append(records, this::warnOfTxid);
                 copied += appended;
@@ -191,7 +179,7 @@ final class LogCopy {
     void verifyNew() {
         if (unverifiedRecords() > 0) {
             SourceLog log = describe();
-            TargetStream stream = openTarget(log.head());
+            TargetStream stream = openTarget(log);
             while (stream.state().cutover() == null
                     && stream.state().verified().offset() < stream.end().offset()) {
                 CopyMark from = stream.state().verified();
@@ -237,7 +225,7 @@ final class LogCopy {
         if (isCutOver()) {
             return;
         }
-        TargetStream stream = openTarget(log.head());
+        TargetStream stream = openTarget(log);
         if (!ended) {
             checkNoWriter(log);
             if (!stream.info().sealed() && stream.info().owner() != null) {
@@ -294,7 +282,7 @@ final class LogCopy {
         }
     }
 
-    private TargetStream openTarget(Dlsn first) {
+    private TargetStream openTarget(SourceLog log) {
         if (target != null) {
             target.refresh();
             return target;
@@ -303,7 +291,7 @@ final class LogCopy {
         LogStream stream = findStream()
                 .orElseGet(() -> streams.create(
                                 streamName,
-                                CopyState.newConfig(streams.defaults().join(), origin, first))
+                                CopyState.newConfig(streams.defaults().join(), origin, firstToCopy(log, Dlsn.INITIAL)))
                         .join());
         target = new TargetStream(stream, origin);
         return target;

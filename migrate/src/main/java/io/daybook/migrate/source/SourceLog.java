@@ -1,9 +1,7 @@
 package io.daybook.migrate.source;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /**
  * The metadata of a log at one moment.
@@ -35,14 +33,6 @@ public record SourceLog(List<SourceSegment> segments, Map<String, Dlsn> subscrib
             }
         }
         return point;
-    }
-
-    /** Returns the position of the last record in a completed segment, even if that record is truncated. */
-    public Optional<Dlsn> lastCompleted() {
-        return segments.stream()
-                .filter(segment -> !segment.open() && segment.last().entry() >= 0)
-                .map(SourceSegment::last)
-                .max(Comparator.naturalOrder());
     }
 
     public boolean hasOpenSegment() {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A namespace of DistributedLog. Methods block, and throw {@link SourceException}. If the reader process fails, the next
@@ -42,7 +43,66 @@ public final class SourceNamespace implements AutoCloseable {
 
     /** Starts to read the segments of {@code log} at the first record that is not before {@code from}. */
     public SourceScan scan(SourceLog log, Dlsn from) {
-        return new SourceScan(this, log, from);
+        return new SourceScan(this, log.segments(), from);
+    }
+
+    /**
+     * Returns the log's head or, if all its records are truncated, the position of the last one.
+     *
+     * @param from the position before which the caller needs no record
+     */
+    public Dlsn headOrLastRecord(SourceLog log, Dlsn from) {
+        Dlsn head = log.head();
+        List<SourceSegment> truncated = log.segments().stream()
+                .filter(segment -> !segment.open()
+                        && segment.last().entry() >= 0
+                        && !segment.last().isBefore(from)
+                        && from.max(Dlsn.startOf(segment.sequence())).isBefore(head))
+                .toList();
+        // Truncated segments may be unreadable, so they are read only if there is no later record.
+        if (truncated.isEmpty() || hasRecords(log, head)) {
+            return head;
+        }
+        for (int i = truncated.size() - 1; i >= 0 && !precedesGap(truncated.get(i), log); i--) {
+            Dlsn last = lastRecord(truncated.get(i));
+            if (last != null) {
+                return last.isBefore(from) ? head : last;
+            }
+        }
+        return head;
+    }
+
+    /** Returns whether a later segment is missing. That segment may have had the last record. */
+    private static boolean precedesGap(SourceSegment segment, SourceLog log) {
+        int last = log.segments().size() - 1;
+        return log.segments().get(last).sequence() - segment.sequence()
+                > last - log.segments().indexOf(segment);
+    }
+
+    private boolean hasRecords(SourceLog log, Dlsn from) {
+        try (SourceScan scan = scan(log, from)) {
+            return !scan.next().isEmpty();
+        }
+    }
+
+    /** Searches backwards, because a recovered segment can end with any number of control records. */
+    private @Nullable Dlsn lastRecord(SourceSegment segment) {
+        Dlsn last = null;
+        long entry = segment.last().entry() + 1;
+        for (long step = 1; last == null && entry > 0; step *= 2) {
+            entry = Math.max(0, entry - step);
+            try (SourceScan scan = new SourceScan(this, List.of(segment), new Dlsn(segment.sequence(), entry, 0))) {
+                for (List<SourceRecord> records = scan.next(); !records.isEmpty(); records = scan.next()) {
+                    last = records.get(records.size() - 1).dlsn();
+                }
+            } catch (SourceException failure) {
+                throw new SourceException(
+                        failure.kind(),
+                        failure.getMessage()
+                                + "; this truncated segment is needed only for the last txid, so purge it if it is lost");
+            }
+        }
+        return last;
     }
 
     PipeMessage request(PipeMessage.Type type) {

@@ -18,10 +18,10 @@ public final class SourceScan implements AutoCloseable {
     private @Nullable CompletableFuture<PipeMessage> nextPage;
     private boolean ended;
 
-    SourceScan(SourceNamespace source, SourceLog log, Dlsn from) {
+    SourceScan(SourceNamespace source, List<SourceSegment> available, Dlsn from) {
         this.source = source;
         this.position = from;
-        log.segments().stream()
+        available.stream()
                 .filter(segment -> segment.sequence() >= from.segment())
                 .forEach(segments::add);
     }

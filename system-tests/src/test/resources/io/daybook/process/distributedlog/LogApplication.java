@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32;
 import org.apache.distributedlog.DLSN;
 import org.apache.distributedlog.DistributedLogConfiguration;
@@ -101,6 +102,11 @@ public final class LogApplication {
             case "open" -> writer(name);
             case "write" -> write(name, Integer.parseInt(words[2]), Integer.parseInt(words[3]), result);
             case "write-set" -> writeSet(name, Integer.parseInt(words[2]), result);
+            case "control" -> {
+                for (int i = 0; i < Integer.parseInt(words[2]); i++) {
+                    writeControl(writer(name), txid);
+                }
+            }
             case "end" -> writer(name).markEndOfStream().get();
             case "close" -> writers.remove(name).asyncClose().get();
             case "truncate" -> writer(name).truncate(parse(words[2])).get();
@@ -163,10 +169,14 @@ public final class LogApplication {
     /** Writes records, and a control record that flushes them. Readers may not see them before the next write. */
     private static List<CompletableFuture<DLSN>> send(AsyncLogWriter writer, List<LogRecord> records) throws Exception {
         List<CompletableFuture<DLSN>> positions = writer.writeBulk(records).get();
-        LogRecord control = new LogRecord(records.get(records.size() - 1).getTransactionId(), new byte[1]);
+        writeControl(writer, records.get(records.size() - 1).getTransactionId());
+        return positions;
+    }
+
+    private static void writeControl(AsyncLogWriter writer, long txid) throws Exception {
+        LogRecord control = new LogRecord(txid, new byte[1]);
         control.setControl();
         writer.write(control).get();
-        return positions;
     }
 
     private void read(String name, StringJoiner result) throws Exception {
@@ -190,7 +200,7 @@ public final class LogApplication {
                 StringJoiner records = new StringJoiner(" ");
                 LogRecordWithDLSN record;
                 do {
-                    record = reader.readNext().get();
+                    record = reader.readNext().get(2, TimeUnit.MINUTES);
                     // A recovered segment can end with a control record, so the reader can pass its last DLSN.
                     if (records.length() == 0 || record.getDlsn().compareTo(last) <= 0) {
                         records.add(format(record));
