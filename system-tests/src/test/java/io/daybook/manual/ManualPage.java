@@ -20,18 +20,23 @@ import org.commonmark.parser.IncludeSourceSpans;
 import org.commonmark.parser.Parser;
 
 /** A parsed Markdown page, with its path relative to the root of the source tree. */
-record ManualPage(String path, Node document) {
+public record ManualPage(String path, Node document) {
     private static final Parser PARSER = Parser.builder()
             .extensions(List.of(TablesExtension.create()))
             .includeSourceSpans(IncludeSourceSpans.BLOCKS_AND_INLINES)
             .build();
 
-    static ManualPage parse(String path, String markdown) {
+    public static ManualPage parse(String path, String markdown) {
         return new ManualPage(path, PARSER.parse(markdown));
     }
 
     <T extends Node> List<T> nodes(Class<T> type) {
         return descendants(document).filter(type::isInstance).map(type::cast).toList();
+    }
+
+    /** Returns the content of each code block. */
+    public List<String> code() {
+        return blocks().stream().map(CodeBlock::code).toList();
     }
 
     List<CodeBlock> blocks() {

@@ -3,6 +3,7 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
+import io.daybook.manual.ManualPage;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.LogRecord;
@@ -21,7 +22,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DistributedLogMigrationTest {
     private static final Path GUIDE = Path.of("../docs/migrate/distributedlog.md");
+    private static final int SEGMENT_RECORDS = 200;
     private static final String QUICK_START = "-XX:TieredStopAtLevel=1";
 
     @TempDir
@@ -102,7 +103,7 @@ class DistributedLogMigrationTest {
     private void writeOrders(DistributedLogCluster.Application writer) {
         orders.addAll(writer.run("write orders 7 300", "write-set orders 3"));
         writer.run("commit orders billing " + orders.get(orders.size() - 32));
-        if (orders.size() % 200 == 0) {
+        if (orders.size() % SEGMENT_RECORDS == 0) {
             writer.run("close orders");
         }
     }
@@ -165,11 +166,7 @@ class DistributedLogMigrationTest {
                 .replace("distributedlog://dlog.example.com:2181/messaging", source.uri("messaging"))
                 .replace("/opt/bookkeeper/lib/*", source.classPath());
         assertThat(text).doesNotContain("example.com");
-        blocks = Pattern.compile("(?s)```sh\n(.*?)```")
-                .matcher(text)
-                .results()
-                .map(block -> block.group(1))
-                .toList();
+        blocks = ManualPage.parse(GUIDE.toString(), text).code();
         source.writeSettings(directory.resolve("dlog.properties"));
         for (String program : List.of("RecoverLogs.java", "CopyBack.java")) {
             Files.copy(GUIDE.resolveSibling(program), directory.resolve(program));
@@ -215,8 +212,8 @@ class DistributedLogMigrationTest {
 
     private void awaitFollowing(Daybook daybook) {
         await("the copier follows", () -> copierOutput().contains("following the logs"));
-        int written = orders.size();
-        await("new records are copied", () -> tail(daybook, "orders") > written);
+        int nextRoll = (orders.size() / SEGMENT_RECORDS + 1) * SEGMENT_RECORDS;
+        await("a new segment is copied", () -> tail(daybook, "orders") > nextRoll);
     }
 
     private void await(String what, Callable<Boolean> condition) {

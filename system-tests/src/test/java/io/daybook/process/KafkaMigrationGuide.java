@@ -2,6 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.manual.ManualPage;
 import io.daybook.suite.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,7 +20,8 @@ import java.util.regex.Pattern;
  * with a file name is saved as that file. Every other block is a command.
  */
 final class KafkaMigrationGuide {
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```\\w*\n(# (\\S+)\n)?(.*?)^ *```$");
+    private static final Path GUIDE = Path.of("../docs/migrate/kafka.md");
+    private static final Pattern FILE = Pattern.compile("(?s)# (\\S+)\n(.*)");
 
     // Maven Central has Kafka's jars, but not the scripts that start these classes.
     private static final Map<String, String> LAUNCHERS = Map.of(
@@ -34,14 +36,15 @@ final class KafkaMigrationGuide {
 
     KafkaMigrationGuide(Path directory, String kafka, String daybook) throws IOException, InterruptedException {
         writeLaunchers(Files.createDirectories(directory.resolve("bin")));
-        Matcher block = BLOCK.matcher(Files.readString(Path.of("../docs/migrate/kafka.md"))
+        String text = Files.readString(GUIDE)
                 .replace("kafka.example.com:9092", kafka)
-                .replace("daybook.example.com:9092", daybook));
-        while (block.find()) {
-            if (block.group(2) != null) {
-                Files.writeString(directory.resolve(block.group(2)), block.group(3));
+                .replace("daybook.example.com:9092", daybook);
+        for (String block : ManualPage.parse(GUIDE.toString(), text).code()) {
+            Matcher file = FILE.matcher(block);
+            if (file.matches()) {
+                Files.writeString(directory.resolve(file.group(1)), file.group(2));
             } else {
-                commands.add(block.group(3));
+                commands.add(block);
             }
         }
         this.prelude = "cd '" + directory + "'; PATH=$PWD/bin:$PATH; " + command("export kafka=" + kafka);
