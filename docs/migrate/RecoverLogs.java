@@ -19,6 +19,10 @@ public class RecoverLogs {
         configuration.setExplicitTruncationByApplication(true);
         try (Namespace namespace = NamespaceBuilder.newBuilder().conf(configuration).uri(URI.create(args[0])).build()) {
             for (int i = 2; i < args.length; i++) {
+                if (!namespace.logExists(args[i])) {
+                    System.err.println("there is no log " + args[i]);
+                    System.exit(2);
+                }
                 try (DistributedLogManager log = namespace.openLog(args[i])) {
                     log.openAsyncLogWriter().get().asyncClose().get();
                     System.out.println("log " + args[i] + " is recovered");

@@ -350,6 +350,7 @@ class DistributedLogCopyTest {
         copy("twice");
 
         assertThat(stored("twice")).isEqualTo(written);
+        assertThat(messages).noneMatch(message -> message.contains("open a new writer"));
     }
 
     @Test

@@ -29,8 +29,13 @@ public final class DlsnSearch {
         Dlsn limit = state.cutover() != null ? Dlsn.startOf(end.dlsn().segment() + 1) : end.dlsn();
         if (limit.isBefore(dlsn)) {
             throw new CopyException(
-                    "DLSN %s has not been copied to stream '%s', whose copy ends before %s at offset %d; check the name, and that the log is cut over"
-                            .formatted(dlsn, info.name(), end.dlsn(), end.offset()));
+                    "DLSN %s has not been copied to stream '%s', whose copy ends before %s at offset %d; check the name, and %s"
+                            .formatted(
+                                    dlsn,
+                                    info.name(),
+                                    end.dlsn(),
+                                    end.offset(),
+                                    state.cutover() == null ? "that the log is cut over" : "the DLSN"));
         }
         return offsetOf(stream, dlsn, head.offset(), end.offset());
     }

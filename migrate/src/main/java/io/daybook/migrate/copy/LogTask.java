@@ -139,7 +139,9 @@ final class LogTask {
             LOG.debug("a step of log {} failed", status.log(), thrown);
             log.reset();
             Throwable failure = Futures.cause(thrown);
-            String message = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+            String message = failure instanceof StreamException.OwnershipLost
+                    ? "another process has taken its stream over"
+                    : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
             permanent = isPermanent(failure);
             if (!permanent && problem == null && !workers.isShutdown()) {
                 log.warn(message + " (retrying)");

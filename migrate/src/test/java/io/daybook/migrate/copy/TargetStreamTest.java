@@ -73,7 +73,7 @@ class TargetStreamTest {
         }
         assertThatThrownBy(() -> DlsnSearch.translate(stream, dlsn(4))).hasMessageContaining("is truncated");
         assertThatThrownBy(() -> DlsnSearch.translate(stream, dlsn(10_000)))
-                .hasMessageContaining("has not been copied");
+                .hasMessageContainingAll("has not been copied", "that the log is cut over");
     }
 
     @Test
