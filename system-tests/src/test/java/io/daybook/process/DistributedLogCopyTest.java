@@ -211,6 +211,7 @@ class DistributedLogCopyTest {
         cluster.deleteNode("/logs/holed/<default>/ledgers/logrecs_000000000000000002");
 
         assertThat(copy("holed").copied()).isZero();
+        assertThat(messages).anyMatch(message -> message.contains("last txid is unknown"));
         assertThat(copy("whole").copied()).isOne();
         assertThat(daybook.txids("whole").last()).hasValue(8);
     }

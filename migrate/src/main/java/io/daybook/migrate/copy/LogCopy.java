@@ -128,7 +128,12 @@ final class LogCopy {
 
     /** A stream learns its last txid only from a record, so the last record is copied even if it is truncated. */
     private Dlsn firstToCopy(SourceLog log, Dlsn copiedEnd) {
-        return context.source().headOrLastRecord(log, copiedEnd);
+        Dlsn first = context.source().headOrLastRecord(log, copiedEnd);
+        if (first.isBefore(log.head()) && log.hasGapAfter(first)) {
+            warn("its last txid is unknown, because all records are truncated and a segment is missing");
+            return log.head();
+        }
+        return first;
     }
 
     /** Returns whether the log has ended. */

@@ -35,6 +35,14 @@ public record SourceLog(List<SourceSegment> segments, Map<String, Dlsn> subscrib
         return point;
     }
 
+    /** Returns whether a segment is missing between a position and the last segment. */
+    public boolean hasGapAfter(Dlsn position) {
+        List<SourceSegment> later = segments.stream()
+                .filter(segment -> segment.sequence() > position.segment())
+                .toList();
+        return !later.isEmpty() && later.get(later.size() - 1).sequence() - position.segment() > later.size();
+    }
+
     public boolean hasOpenSegment() {
         return segments.stream().anyMatch(SourceSegment::open);
     }

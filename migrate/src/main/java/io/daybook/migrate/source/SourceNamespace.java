@@ -63,20 +63,13 @@ public final class SourceNamespace implements AutoCloseable {
         if (truncated.isEmpty() || hasRecords(log, head)) {
             return head;
         }
-        for (int i = truncated.size() - 1; i >= 0 && !precedesGap(truncated.get(i), log); i--) {
+        for (int i = truncated.size() - 1; i >= 0; i--) {
             Dlsn last = lastRecord(truncated.get(i));
             if (last != null) {
                 return last.isBefore(from) ? head : last;
             }
         }
         return head;
-    }
-
-    /** Returns whether a later segment is missing. That segment may have had the last record. */
-    private static boolean precedesGap(SourceSegment segment, SourceLog log) {
-        int last = log.segments().size() - 1;
-        return log.segments().get(last).sequence() - segment.sequence()
-                > last - log.segments().indexOf(segment);
     }
 
     private boolean hasRecords(SourceLog log, Dlsn from) {
@@ -98,8 +91,7 @@ public final class SourceNamespace implements AutoCloseable {
             } catch (SourceException failure) {
                 throw new SourceException(
                         failure.kind(),
-                        failure.getMessage()
-                                + "; this truncated segment is needed only for the last txid, so purge it if it is lost");
+                        failure.getMessage() + "; this segment is truncated, but may have the log's last record");
             }
         }
         return last;
