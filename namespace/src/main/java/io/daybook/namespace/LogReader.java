@@ -116,6 +116,11 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         if (peeked == null && buffered.hasNext()) {
             peeked = buffered.next();
         }
+        if (peeked != null && offset < end && peeked.offset() >= end) {
+            // The offsets up to the end have no records.
+            offset = end;
+            onRequestForMore();
+        }
         return peeked == null || peeked.offset() >= end ? null : peeked;
     }
 

@@ -128,6 +128,11 @@ record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogS
     }
 
     @Override
+    public CompletableFuture<StreamInfo> requestCompaction() {
+        return delegate.requestCompaction();
+    }
+
+    @Override
     public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
         return delegate.truncationOffset(beforeMillis, callerMillis);
     }

@@ -17,6 +17,9 @@ public record Gap(long from, long to, Reason reason) {
         /** No bookie has the records any more. */
         LOST,
         /** Every stored copy of the records is damaged. */
-        CORRUPT
+        CORRUPT,
+
+        /** Key compaction has removed the records. Such a hole is reported only if no record follows it directly. A reader that does not skip holes cannot open a compacted stream. */
+        REMOVED
     }
 }

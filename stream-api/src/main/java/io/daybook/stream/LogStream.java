@@ -233,6 +233,17 @@ public interface LogStream {
     }
 
     /**
+     * Requests the compaction of the records up to the current tail, regardless of the dirty ratio. The minimum lag still
+     * applies. A janitor does the work, and {@link #describe} shows its {@linkplain CompactionStatus progress}.
+     *
+     * @return a future with the description after the request. It fails with {@code Invalid} if compaction is off, and with
+     *     {@code Unavailable} if no janitor runs.
+     */
+    default CompletableFuture<StreamInfo> requestCompaction() {
+        return unsupported("be compacted");
+    }
+
+    /**
      * Finds the offset to which a truncation by time may move the head, on behalf of the client of a proxy.
      *
      * @param callerMillis the current time on the client's clock, if known; fails with Invalid if that clock is ahead

@@ -4,7 +4,7 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The result of one call of {@link StreamReader#next}: zero or more consecutive records.
+ * The result of one call of {@link StreamReader#next}: zero or more records, whose offsets are consecutive unless the stream is compacted.
  *
  * @param records the records, in offset order
  * @param endOfStream true if the stream is sealed and has no further records
@@ -59,13 +59,17 @@ public record Records(List<ReadRecord> records, boolean endOfStream, List<Gap> g
     /**
      * Returns the offset after the last record of this result.
      *
-     * @param offset the offset of the first record of this result
+     * @param offset the position of the reader before this result
      * @return the offset at which the next read continues
      */
     public long endOffset(long offset) {
-        return batches.isEmpty()
-                ? offset + records.size()
-                : batches.get(batches.size() - 1).endOffset();
+        if (!batches.isEmpty()) {
+            return batches.get(batches.size() - 1).endOffset();
+        }
+        if (!records.isEmpty()) {
+            return records.get(records.size() - 1).offset() + 1;
+        }
+        return gaps.isEmpty() ? offset : gaps.get(gaps.size() - 1).to();
     }
 
     @Override

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param eventTimes whether records may have {@linkplain LogRecord#withEventTime event times} and
  *     {@linkplain RecordHeader#withoutValue null header values}; cannot be changed after creation
  * @param properties the application's own metadata, sorted by key; see {@link #withProperties}
+ * @param compaction whether and when older records of the same key are removed
  */
 public record StreamConfig(
         Replication replication,
@@ -47,7 +48,8 @@ public record StreamConfig(
         Retention retention,
         boolean fenceRequired,
         boolean eventTimes,
-        Map<String, String> properties) {
+        Map<String, String> properties,
+        CompactionPolicy compaction) {
     /**
      * The default configuration: three copies of which two must acknowledge, CRC32C, LZ4, segments of 1 GiB or 4 hours,
      * records of up to 1 MiB, batches of up to 4 MiB, and no retention limit.
@@ -86,6 +88,7 @@ public record StreamConfig(
         Objects.requireNonNull(digestType, "the digest type must not be null");
         Objects.requireNonNull(codec, "the codec must not be null; use Codec.NONE for no compression");
         Objects.requireNonNull(retention, "the retention must not be null; use Retention.FOREVER for no limit");
+        Objects.requireNonNull(compaction, "the compaction must not be null; use CompactionPolicy.OFF for none");
         Objects.requireNonNull(txidMode, "the txid mode must not be null");
         Check.argument(
                 replication.ensemble() <= ENSEMBLE_MAX,
@@ -122,6 +125,43 @@ public record StreamConfig(
                 recordSizeMax,
                 batchSizeMin);
         properties = checkedCopy(Objects.requireNonNull(properties, "the properties must not be null"));
+    }
+
+    /**
+     * Creates a configuration without compaction.
+     *
+     * @hidden
+     */
+    @Internal
+    public StreamConfig(
+            Replication replication,
+            DigestType digestType,
+            Codec codec,
+            TxidMode txidMode,
+            long initialOffset,
+            DataSize segmentSizeMax,
+            Duration segmentAgeMax,
+            DataSize recordSizeMax,
+            DataSize batchSizeMax,
+            Retention retention,
+            boolean fenceRequired,
+            boolean eventTimes,
+            Map<String, String> properties) {
+        this(
+                replication,
+                digestType,
+                codec,
+                txidMode,
+                initialOffset,
+                segmentSizeMax,
+                segmentAgeMax,
+                recordSizeMax,
+                batchSizeMax,
+                retention,
+                fenceRequired,
+                eventTimes,
+                properties,
+                CompactionPolicy.OFF);
     }
 
     private static Map<String, String> checkedCopy(Map<String, String> properties) {
@@ -293,6 +333,16 @@ public record StreamConfig(
     }
 
     /**
+     * Sets key compaction. Releases of Daybook without this setting cannot open a stream for which it has ever been on.
+     *
+     * @param next the settings, such as {@link CompactionPolicy#ON}
+     * @return a copy of this configuration with that value
+     */
+    public StreamConfig withCompaction(CompactionPolicy next) {
+        return toBuilder().compaction(next).build();
+    }
+
+    /**
      * Sets whether every append must have a {@linkplain AppendOptions#withFence fencing token}.
      *
      * @param next true to reject appends without a token
@@ -361,6 +411,7 @@ public record StreamConfig(
         private DataSize recordSizeMax;
         private DataSize batchSizeMax;
         private Retention retention;
+        private CompactionPolicy compaction;
         private boolean fenceRequired;
         private boolean eventTimes;
         private Map<String, String> properties;
@@ -376,6 +427,7 @@ public record StreamConfig(
             recordSizeMax = from.recordSizeMax;
             batchSizeMax = from.batchSizeMax;
             retention = from.retention;
+            compaction = from.compaction;
             fenceRequired = from.fenceRequired;
             eventTimes = from.eventTimes;
             properties = from.properties;
@@ -492,6 +544,17 @@ public record StreamConfig(
         }
 
         /**
+         * Sets key compaction.
+         *
+         * @param compaction see {@link StreamConfig#withCompaction}
+         * @return this builder
+         */
+        public Builder compaction(CompactionPolicy compaction) {
+            this.compaction = compaction;
+            return this;
+        }
+
+        /**
          * Sets whether every append must have a fencing token.
          *
          * @param fenceRequired true to reject appends without a token
@@ -544,7 +607,8 @@ public record StreamConfig(
                     retention,
                     fenceRequired,
                     eventTimes,
-                    properties);
+                    properties,
+                    compaction);
         }
     }
 }

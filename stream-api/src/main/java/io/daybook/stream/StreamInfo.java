@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param tail the offset after the last committed record; a lower bound while a writer is open
  * @param segments the segments, oldest first
  * @param topic the place of the stream in a Kafka topic with several partitions, or null if it belongs to none
+ * @param compaction how far the stream is compacted, or null if it has no holes and compaction is off
  */
 public record StreamInfo(
         String name,
@@ -29,10 +30,27 @@ public record StreamInfo(
         long head,
         long tail,
         List<Segment> segments,
-        @Nullable TopicPartition topic) {
+        @Nullable TopicPartition topic,
+        @Nullable CompactionStatus compaction) {
 
     public StreamInfo {
         segments = List.copyOf(segments);
+    }
+
+    /** Describes a stream that is not compacted. The parameters are the record's components. */
+    public StreamInfo(
+            String name,
+            StreamId id,
+            StreamConfig config,
+            long createdMillis,
+            long epoch,
+            @Nullable StreamOwner owner,
+            boolean sealed,
+            long head,
+            long tail,
+            List<Segment> segments,
+            @Nullable TopicPartition topic) {
+        this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, topic, null);
     }
 
     /** Describes a stream that belongs to no topic with several partitions. The parameters are the record's components. */
@@ -50,7 +68,7 @@ public record StreamInfo(
         this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, null);
     }
 
-    /** Returns the number of records between the head and the tail. */
+    /** Returns the number of records between the head and the tail, which is an upper bound in a compacted stream. */
     public long recordCount() {
         return tail - head;
     }

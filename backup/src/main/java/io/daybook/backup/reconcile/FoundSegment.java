@@ -62,7 +62,7 @@ record FoundSegment(
                 segment.lastEntry(),
                 segment.bytes(),
                 TailState.initial(segment.endOffset()),
-                segment.closedByRecovery() ? Marker.NONE : Marker.RELEASE);
+                segment.hasFencedWriter() ? Marker.NONE : Marker.RELEASE);
         return new FoundSegment(
                 segment.ledger(),
                 segment.seq(),

@@ -245,7 +245,8 @@ final class FiguresIndex implements MetadataCache.Listener {
                         bytes == 0
                                 ? List.of()
                                 : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes)),
-                        info.topic()),
+                        info.topic(),
+                        info.compaction()),
                 List.copyOf(all));
     }
 

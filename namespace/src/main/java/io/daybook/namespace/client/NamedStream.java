@@ -34,6 +34,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -297,6 +298,12 @@ record NamedStream(
                         // A cursor can be beyond the tail. The second lookup rejects such an offset.
                         : offsetOf(before).thenCompose(offset -> offsetOf(StartPosition.offset(offset))))
                 .thenCompose(offset -> components.deletion().truncateIf(current, id, offset)));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> requestCompaction() {
+        return changeAndDescribe(() -> loop().<Tail>adopt(components.readers().tail(id))
+                .thenCompose(tail -> components.deletion().requestCompaction(tail.metadata(), tail.offset())));
     }
 
     @Override
@@ -571,7 +578,8 @@ record NamedStream(
                 metadata.head(),
                 tail.offset(),
                 segments,
-                TopicMetadata.describe(metadata));
+                TopicMetadata.describe(metadata),
+                CompactionState.describe(metadata));
     }
 
     private TxidQuery txidQuery() {

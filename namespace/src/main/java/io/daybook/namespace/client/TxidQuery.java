@@ -26,7 +26,8 @@ import java.util.OptionalLong;
 final class TxidQuery {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(5), Duration.ofMillis(500));
-    private static final ReaderOptions SKIPPING = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.LOST);
+    private static final ReaderOptions SKIPPING =
+            ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.LOST, Gap.Reason.REMOVED);
 
     private final StreamReaders readers;
     private final StreamId stream;

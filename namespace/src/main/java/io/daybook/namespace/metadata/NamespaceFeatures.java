@@ -9,6 +9,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.StreamFeature;
@@ -48,11 +49,12 @@ public final class NamespaceFeatures {
      */
     public record Lacking(List<String> servers, List<String> clients) {}
 
-    /** A new namespace permits the features that no application can notice. */
+    /** A new namespace permits the features that no application notices unless it asks for them. */
     static byte[] policyOfNewNamespace() {
         return NamespacePolicy.newBuilder()
                 .setFormat(1)
                 .addFeatures(StreamFeature.MERGE.stored())
+                .addFeatures(StreamFeature.COMPACTION.stored())
                 .build()
                 .toByteArray();
     }
@@ -115,6 +117,54 @@ public final class NamespaceFeatures {
                                 && parse(InstanceRecord.parser(), node)
                                         .getFeaturesList()
                                         .contains(feature.stored()));
+    }
+
+    /**
+     * Checks that a stream may get a configuration. Fails with Unsupported if that turns compaction on, and the namespace or the owner lacks the feature.
+     *
+     * @param current the stream, or null for a new one
+     */
+    public Promise<Void> checkCompaction(String name, @Nullable StreamMetadata current, StreamConfig next) {
+        if (!next.compaction().enabled()
+                || (current != null && current.config().compaction().enabled())) {
+            return loop.completed(null);
+        }
+        Promise<Boolean> supported = current == null || StreamFeature.COMPACTION.isSetIn(current)
+                ? loop.completed(true)
+                : ownerHas(StreamFeature.COMPACTION, current);
+        return store.getLinearizable(layout.config(), loop).thenAcceptBoth(supported, (node, byOwner) -> {
+            if (!policy(node).getFeaturesList().contains(StreamFeature.COMPACTION.stored())) {
+                throw new StreamException.Unsupported(
+                        "cannot compact stream '%s': the namespace does not permit it; run 'daybook cluster enable compaction'"
+                                .formatted(name),
+                        null);
+            }
+            if (!byOwner) {
+                throw new StreamException.Unsupported(
+                        "cannot compact stream '%s': its writer runs an earlier release, or has lost its session; upgrade or stop that writer, and retry"
+                                .formatted(name),
+                        null);
+            }
+        });
+    }
+
+    /** Returns the ids of the rewrite workers that have a feature. */
+    public Promise<List<String>> workersWith(StreamFeature feature) {
+        SortedSet<String> found = new TreeSet<>();
+        return store.children(layout.workers(), loop)
+                .thenCompose(ids -> Async.forEach(
+                        loop,
+                        ids == null ? List.<String>of() : ids,
+                        PARALLELISM,
+                        id -> store.get(layout.workers() + "/" + id, loop).thenAccept(node -> {
+                            if (node != null
+                                    && parse(WorkerRecord.parser(), node)
+                                            .getFeaturesList()
+                                            .contains(feature.stored())) {
+                                found.add(id);
+                            }
+                        })))
+                .thenApply(done -> List.copyOf(found));
     }
 
     private static boolean isProxy(String address) {

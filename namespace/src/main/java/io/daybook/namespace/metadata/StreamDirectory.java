@@ -50,6 +50,7 @@ public final class StreamDirectory {
     private final StreamNodes streams;
     private final CursorNodes cursors;
     private final StreamTrash trash;
+    private final NamespaceFeatures features;
     private final Entropy entropy;
     private final Loop loop;
     private final NameLookups lookups;
@@ -73,6 +74,7 @@ public final class StreamDirectory {
         this.cursors = new CursorNodes(store, layout);
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.entropy = entropy;
+        this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
         this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
@@ -98,6 +100,10 @@ public final class StreamDirectory {
 
     /** Sets the default configuration of new streams. */
     public Promise<Void> setDefaults(StreamConfig next) {
+        if (next.compaction().enabled()) {
+            throw new StreamException.Invalid(
+                    "compaction cannot be a default, because it changes what writers and readers must do; turn it on for each stream");
+        }
         return change(
                 "set the default configuration",
                 () -> store.ensure(layout.config(), loop)
@@ -264,7 +270,9 @@ public final class StreamDirectory {
                         if (refusal != null) {
                             throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
                         }
-                        return guard.writeAndRaise(streams.writeOps(mutation.apply(found.value()), found.version()));
+                        return features.checkCompaction(name.value(), found.value(), next)
+                                .thenCompose(checked -> guard.writeAndRaise(
+                                        streams.writeOps(mutation.apply(found.value()), found.version())));
                     }));
         });
     }
@@ -395,6 +403,7 @@ public final class StreamDirectory {
          */
         Promise<StreamId> attempt() {
             return guard.read()
+                    .thenCompose(read -> features.checkCompaction(name.value(), null, config))
                     .thenCompose(read -> guard.inDoubt() ? exists() : loop.completed(false))
                     .thenCompose(created -> created ? loop.<Void>completed(null) : write())
                     .thenApply(done -> id);

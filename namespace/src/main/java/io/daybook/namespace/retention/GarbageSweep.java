@@ -128,7 +128,7 @@ public final class GarbageSweep {
         stream.garbage().forEach(each -> garbage.put(each.ledger(), each.closed()));
         for (SegmentInfo segment : stream.segments()) {
             if (stream.state() == LifeState.DELETING) {
-                garbage.put(segment.ledger(), segment.ended() && !segment.closedByRecovery());
+                garbage.put(segment.ledger(), segment.ended() && !segment.hasFencedWriter());
             } else {
                 garbage.remove(segment.ledger());
             }

@@ -7,11 +7,13 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.base.seam.SecureEntropy;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.ledger.metadata.LeaderElection;
@@ -51,7 +53,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Janitor implements AutoCloseable {
     /** The default of the setting {@code janitor.rewrite.rate}, per second. */
-    public static final DataSize REWRITE_RATE = DataSize.mebibytes(16);
+    public static final DataSize REWRITE_RATE = RewriteLimits.DEFAULT.rate();
 
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
@@ -104,6 +106,19 @@ public final class Janitor implements AutoCloseable {
             JanitorConfig config,
             String name,
             Loop loop) {
+        this(store, layout, streams, ledgers, config, name, new SecureEntropy(), loop);
+    }
+
+    /** Creates a janitor whose compaction passes take their salts from {@code entropy}. */
+    public Janitor(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamNodes streams,
+            LedgerClient ledgers,
+            JanitorConfig config,
+            String name,
+            Entropy entropy,
+            Loop loop) {
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
@@ -135,7 +150,15 @@ public final class Janitor implements AutoCloseable {
         ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
         List<Loop> loops = ledgers.loops().all();
         this.worker = new RewriteWorker(
-                store, layout, streams, ledgers, config, name, maintenance.clock(), loops.get(loops.size() - 1));
+                store,
+                layout,
+                streams,
+                ledgers,
+                config,
+                name,
+                maintenance.clock(),
+                entropy,
+                loops.get(loops.size() - 1));
     }
 
     /** Joins the election, and runs rounds whenever this process is the leader. */
@@ -146,14 +169,19 @@ public final class Janitor implements AutoCloseable {
     /**
      * Starts as {@link #start()} does.
      *
-     * @param rewriteRate how much the merging of segments may read per second
+     * @param rewriteRate how much merging and compaction may read per second
      */
     public void start(DataSize rewriteRate) {
+        start(new RewriteLimits(rewriteRate, RewriteLimits.DEFAULT.compactionMemory()));
+    }
+
+    /** Starts as {@link #start()} does, with other limits for merging and compaction. */
+    public void start(RewriteLimits limits) {
         Async.on(loop, () -> {
             if (isOpen()) {
                 events = new NamespaceEvents(store, layout, false, loop);
                 events.subscribe(new Changes());
-                worker.start(rewriteRate, events);
+                worker.start(limits, events);
             }
             return loop.completed(null);
         });

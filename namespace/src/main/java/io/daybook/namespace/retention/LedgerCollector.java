@@ -172,7 +172,7 @@ final class LedgerCollector {
     }
 
     private GarbageLedger asGarbage(SegmentInfo segment, long deletedMillis) {
-        boolean closedByWriter = segment.ended() && !segment.closedByRecovery();
+        boolean closedByWriter = segment.ended() && !segment.hasFencedWriter();
         return new GarbageLedger(
                 segment.ledger(), deletedMillis + deletionDelay(closedByWriter).toMillis(), closedByWriter);
     }

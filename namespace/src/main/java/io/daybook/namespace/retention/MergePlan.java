@@ -1,6 +1,7 @@
 package io.daybook.namespace.retention;
 
 import io.daybook.base.time.CheckedClock;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -16,7 +17,7 @@ import java.util.function.Predicate;
 final class MergePlan {
     static final int SEGMENTS_MIN = 16;
 
-    private static final int SEGMENTS_MAX = 128;
+    static final int SEGMENTS_MAX = 128;
     private static final long SMALL_BYTES_MAX = 8 << 20;
     private static final long RUN_BYTES_MAX = 1 << 30;
     // An age limit may be set later. Only the shortest run, which a rarely written stream has, may span more than this.
@@ -34,15 +35,17 @@ final class MergePlan {
      *     resolve appends by their epoch
      */
     static List<SegmentInfo> choose(StreamMetadata stream, long closedBeforeMillis, Predicate<SegmentInfo> postponed) {
-        Retention retention = stream.config().retention();
+        CompactionPolicy compaction = stream.config().compaction();
         long segmentBytes = stream.config().segmentSizeMax().bytes();
         long smallBytes = Math.min(SMALL_BYTES_MAX, segmentBytes / SEGMENTS_MIN);
-        long bytesMax = within(
-                within(
-                        Math.min(RUN_BYTES_MAX, segmentBytes),
-                        retention.sizeMax().bytes()),
-                retention.unreadSizeMax().bytes());
-        long spanMillisMax = within(Long.MAX_VALUE, retention.ageMax().toMillis());
+        long bytesMax = runBytesMax(stream);
+        long spanMillisMax = runMillisMax(stream);
+        if (compaction.enabled()) {
+            // The result has the age of its last part, which postpones its compaction.
+            spanMillisMax = within(
+                    within(spanMillisMax, compaction.lagMin().toMillis()),
+                    compaction.lagMax().toMillis());
+        }
 
         ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
         long bytes = 0;
@@ -51,6 +54,7 @@ final class MergePlan {
                     && segment.state() == SegmentInfo.State.CLOSED
                     && segment.lastEntry() >= 0
                     && hasTrueTimes(segment)
+                    && !(compaction.enabled() && segment.lineage().compacted())
                     && !(segment.lineage().isMerged() && spanMillis(segment, segment) > SPAN_MILLIS_MAX)
                     && segment.bytes() <= smallBytes
                     && segment.startOffset() >= stream.head()
@@ -72,6 +76,53 @@ final class MergePlan {
             }
         }
         return run.size() >= SEGMENTS_MIN ? List.copyOf(run) : List.of();
+    }
+
+    /** Returns the oldest run of closed segments with offsets between {@code from} and {@code to}, or an empty list. */
+    static List<SegmentInfo> nextToCompact(StreamMetadata stream, long from, long to, long closedBeforeMillis) {
+        ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
+        long bytes = 0;
+        for (SegmentInfo segment : stream.segments()) {
+            boolean eligible = segment.state() == SegmentInfo.State.CLOSED
+                    && segment.lastEntry() >= 0
+                    && segment.endOffset() > from
+                    && segment.startOffset() < to;
+            if (!run.isEmpty()
+                    && (!eligible
+                            || run.size() == SEGMENTS_MAX
+                            || bytes + segment.bytes() > runBytesMax(stream)
+                            || spanMillis(run.getFirst(), segment) > runMillisMax(stream)
+                            || !mayJoin(run.getLast(), segment, closedBeforeMillis))) {
+                break;
+            }
+            if (eligible) {
+                run.add(segment);
+                bytes += segment.bytes();
+            }
+        }
+        return List.copyOf(run);
+    }
+
+    /** A recently fenced writer resolves its appends by the end of its epoch. If it has stored nothing, that epoch has no segment. */
+    private static boolean mayJoin(SegmentInfo first, SegmentInfo second, long closedBeforeMillis) {
+        long epochs = second.firstEpoch() - first.epoch();
+        boolean fenced = epochs > 1 || (epochs == 1 && first.closedByRecovery());
+        long takeoverMillis = epochs == 1
+                ? first.closedMillis()
+                : second.lineage().isMerged() ? second.startTimestamp() : second.createdMillis();
+        return hasTrueTimes(first) && hasTrueTimes(second) && (!fenced || takeoverMillis < closedBeforeMillis);
+    }
+
+    private static long runBytesMax(StreamMetadata stream) {
+        Retention retention = stream.config().retention();
+        long bytes = Math.min(RUN_BYTES_MAX, stream.config().segmentSizeMax().bytes());
+        return within(
+                within(bytes, retention.sizeMax().bytes()),
+                retention.unreadSizeMax().bytes());
+    }
+
+    private static long runMillisMax(StreamMetadata stream) {
+        return within(Long.MAX_VALUE, stream.config().retention().ageMax().toMillis());
     }
 
     /**

@@ -13,14 +13,18 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
@@ -34,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the commands that delete records from a stream: truncate and force-close. The {@link Janitor} frees the
+ * Executes the commands that delete records from a stream: truncate, compact and force-close. The {@link Janitor} frees the
  * space later.
  *
  * <p>Thread safety: methods may be called from any thread; their promises complete on the loop.
@@ -51,6 +55,8 @@ public final class RecordDeletion {
     private final Loop loop;
     private final SegmentTimes times;
     private final TruncationQueue queue;
+    private final NamespaceFeatures features;
+    private final RestoreGuard restore;
 
     public RecordDeletion(
             MetaStore store,
@@ -65,6 +71,8 @@ public final class RecordDeletion {
         this.mutations = mutations;
         this.clock = clock;
         this.loop = loop;
+        this.features = new NamespaceFeatures(store, layout, loop);
+        this.restore = new RestoreGuard(store);
         this.times = new SegmentTimes(clock, loop);
         this.queue = new TruncationQueue(store, layout, loop);
     }
@@ -157,6 +165,33 @@ public final class RecordDeletion {
                             stream);
                     return loop.completed(null);
                 });
+    }
+
+    /** Asks the rewrite workers to compact a stream up to {@code tail}. */
+    public Promise<Void> requestCompaction(StreamMetadata stream, long tail) {
+        ContestedName.checkConfirmed(stream);
+        if (!stream.config().compaction().enabled()) {
+            throw new StreamException.Invalid(
+                    "compaction is off for stream %s; turn it on with 'daybook stream config --compact'"
+                            .formatted(stream.name()));
+        }
+        Function<String, StreamException> refusal = reason -> new StreamException.Unavailable(
+                Outcome.NOT_APPLIED, "cannot compact stream %s: %s".formatted(stream.name(), reason), null);
+        return features.workersWith(StreamFeature.COMPACTION)
+                .thenAcceptBoth(restore.isCollectionStopped(loop), (workers, restoring) -> {
+                    if (restoring) {
+                        throw refusal.apply("a restore is in progress; retry after 'daybook cluster resume-gc'");
+                    }
+                    if (workers.isEmpty()) {
+                        throw refusal.apply("no janitor runs; start a proxy or 'daybook cluster janitor'");
+                    }
+                })
+                .recover(MetaException.class, failure -> {
+                    throw refusal.apply(String.valueOf(failure.getMessage()));
+                })
+                .thenCompose(checked -> new StreamMetadataHandle(streams, stream.id(), loop)
+                        .change(CompactionState.request(tail), deadline(), () -> true))
+                .thenRun(() -> {});
     }
 
     static void logTruncation(StreamMetadata before, StreamMetadata after, String reason) {

@@ -2,11 +2,11 @@ package io.daybook.namespace.retention;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import io.daybook.base.cache.Caches;
-import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
@@ -20,28 +20,23 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.WorkerRecord;
 import io.daybook.stream.record.proto.ReplacementUse;
-import io.daybook.stream.writer.SegmentRewriter;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges small segments in the background. Every process with a janitor runs one, whether that janitor is elected or not.
+ * Merges small segments in the background, and runs a {@link KeyCompactor}. Every process with a janitor runs one, whether that janitor is elected or not.
  * The registered workers divide the buckets of streams among them by rendezvous hashing. If two of them choose the same
  * stream, one only wastes its work.
  *
@@ -58,18 +53,18 @@ final class RewriteWorker implements AutoCloseable {
 
     private static final Duration POSTPONEMENT = Duration.ofHours(6);
     private static final int POSTPONED_LEDGERS_MAX = 100_000;
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamMetadataStore streams;
-    private final LedgerClient ledgers;
+
     private final JanitorConfig config;
     private final ClusterClock clock;
     private final Loop loop;
-    private final String id;
+
     private final NamespaceFeatures features;
-    private final RestoreGuard restore;
+    private final Rewrites rewrites;
+    private final KeyCompactor compactor;
     private final Pacer pacer;
     private final LeaderElection registration;
     private final PeriodicTask rounds;
@@ -78,13 +73,9 @@ final class RewriteWorker implements AutoCloseable {
     private final Cache<LedgerId, Deadline> postponed =
             Caches.builder().maximumSize(POSTPONED_LEDGERS_MAX).build();
 
-    /** The streams whose rewrite slot may still name this worker. Another worker may have their bucket by now. */
-    private final Set<StreamId> unfinished = new LinkedHashSet<>();
-
     private final DueStreams due;
     private String sweptBucket = "";
     private int swept;
-    private volatile long bytesPerSecond = Janitor.REWRITE_RATE.bytes();
 
     /** @param clock the janitor's clock, which the caller closes */
     RewriteWorker(
@@ -95,18 +86,21 @@ final class RewriteWorker implements AutoCloseable {
             JanitorConfig config,
             String address,
             ClusterClock clock,
+            Entropy entropy,
             Loop loop) {
         this.store = store;
         this.layout = layout;
         this.streams = streams;
-        this.ledgers = ledgers;
+
         this.config = config;
         this.clock = clock;
         this.loop = loop;
-        this.id = "%016x"
+        String id = "%016x"
                 .formatted(ProducerSequence.idOf(address + " " + loop.clock().nanos()));
         this.features = new NamespaceFeatures(store, layout, loop);
-        this.restore = new RestoreGuard(store);
+        this.rewrites = new Rewrites(id, layout.root(), streams, ledgers, new RestoreGuard(store), config, clock, loop);
+        this.compactor = new KeyCompactor(
+                store, layout, streams, rewrites, config.interval(), ledgers.metrics(), clock, entropy, loop);
         this.pacer = new Pacer(loop);
         this.due = new DueStreams(loop.clock());
         byte[] record = WorkerRecord.newBuilder()
@@ -124,17 +118,23 @@ final class RewriteWorker implements AutoCloseable {
         return config.interval().multipliedBy(JANITOR_ROUNDS_PER_ROUND);
     }
 
-    void start(DataSize rate, NamespaceEvents events) {
+    void start(RewriteLimits limits, NamespaceEvents events) {
         events.subscribe(new MetadataCache.Listener() {
             @Override
             public void onStreamChanged(StreamId stream) {
-                Async.on(loop, () -> {
+                onLoop(() -> {
                     visitLater(stream);
-                    return loop.completed(null);
+                    compactor.onStreamChanged(stream);
                 });
             }
+
+            @Override
+            public void onUnknownChanges() {
+                onLoop(compactor::onUnknownChanges);
+            }
         });
-        bytesPerSecond = rate.bytes();
+        rewrites.setRate(limits.rate());
+        onLoop(() -> compactor.start(limits.compactionMemory(), events));
         registration.start();
         rounds.start(Duration.ZERO);
     }
@@ -142,6 +142,8 @@ final class RewriteWorker implements AutoCloseable {
     @Override
     public void close() {
         rounds.close();
+        rewrites.close();
+        onLoop(compactor::close);
         registration
                 .close()
                 .onComplete(
@@ -155,6 +157,13 @@ final class RewriteWorker implements AutoCloseable {
         due.add(stream, config.fencedDeleteDelay());
     }
 
+    private void onLoop(Runnable task) {
+        Async.on(loop, () -> {
+            task.run();
+            return loop.completed(null);
+        });
+    }
+
     private boolean isOpen() {
         return !rounds.isClosed();
     }
@@ -162,7 +171,7 @@ final class RewriteWorker implements AutoCloseable {
     private Promise<Void> runRound() {
         return store.ensure(layout.workers(), loop)
                 .thenCompose(created -> registration.check())
-                .thenCompose(registered -> Async.forEach(loop, List.copyOf(unfinished), 1, this::cancelOwnAttempt))
+                .thenCompose(registered -> rewrites.cancelUnfinished())
                 .thenCompose(cancelled -> features.isEnabled(StreamFeature.MERGE))
                 .thenCompose(enabled -> enabled
                         ? features.lacking(StreamFeature.MERGE)
@@ -205,11 +214,7 @@ final class RewriteWorker implements AutoCloseable {
                 .thenCombine(
                         children(layout.streams()),
                         (workers, buckets) -> buckets.stream()
-                                .filter(bucket -> workers.stream()
-                                        .min(Comparator.comparingLong(
-                                                worker -> ProducerSequence.idOf(worker + " " + bucket)))
-                                        .filter(id::equals)
-                                        .isPresent())
+                                .filter(bucket -> rewrites.owns(bucket, workers))
                                 .toList());
     }
 
@@ -221,8 +226,12 @@ final class RewriteWorker implements AutoCloseable {
         return Async.on(loop, () -> streams.read(StreamId.parse(stream), loop))
                 .thenCompose(found -> found == null
                         ? loop.completed(null)
-                        : mergeRuns(
-                                new StreamMetadataHandle(streams, found.value().id(), loop), found.value()))
+                        : rewrites.unlessBusy(
+                                found.value().id(),
+                                () -> mergeRuns(
+                                        new StreamMetadataHandle(
+                                                streams, found.value().id(), loop),
+                                        found.value())))
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
                 .recover(Exception.class, failure -> {
                     LOG.warn(
@@ -236,20 +245,15 @@ final class RewriteWorker implements AutoCloseable {
 
     private Promise<Void> mergeRuns(StreamMetadataHandle handle, StreamMetadata stream) {
 
-        if (id.equals(stream.rewriteWorker())) {
+        if (rewrites.holdsSlot(stream)) {
             // A restore has brought an earlier attempt back.
-            return cancelOwnAttempt(stream.id());
+            return rewrites.cancel(stream.id());
         }
-        List<SegmentInfo> run = MergePlan.choose(
-                stream, clock.earliestMillis() - config.fencedDeleteDelay().toMillis(), this::isPostponed);
+        List<SegmentInfo> run = MergePlan.choose(stream, rewrites.settledBeforeMillis(), this::isPostponed);
         if (!MergePlan.choose(stream, Long.MAX_VALUE, this::isPostponed).isEmpty()) {
             visitLater(stream.id());
         }
-        if (run.isEmpty()
-                || !isOpen()
-                || stream.state() == LifeState.DELETING
-                || stream.rewriteLedger() != null
-                || !StreamMaintenance.canRewrite(stream, run.size())) {
+        if (run.isEmpty() || !isOpen() || !Rewrites.canStart(stream, run.size())) {
             return loop.completed(null);
         }
         return new SegmentTimes(clock, loop).recoveredFromSlowClock(stream, run).thenCompose(slow -> {
@@ -261,9 +265,8 @@ final class RewriteWorker implements AutoCloseable {
 
     private Promise<Void> mergeAndContinue(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {
         return features.ownerHas(StreamFeature.MERGE, stream)
-                .thenCompose(supported -> supported
-                        ? restore.unlessRestoring(stream, () -> merge(handle, stream, run), loop)
-                        : loop.completed(stream))
+                .thenCompose(supported ->
+                        supported ? rewrites.attempt(stream, () -> merge(handle, stream, run)) : loop.completed(stream))
                 .thenCompose(after -> {
                     SegmentInfo result = after.covering(run.get(0).seq());
                     if (result == null
@@ -281,19 +284,12 @@ final class RewriteWorker implements AutoCloseable {
                 });
     }
 
-    /** A failed attempt is cancelled at once if possible, because it keeps the janitor from trimming the stream. */
     private Promise<StreamMetadata> merge(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {
-        Replacement replacement = new Replacement(config.mutations(), stream, run, ReplacementUse.USE_MERGE, id);
-        unfinished.add(stream.id());
-        return new SegmentRewriter(layout.root(), replacement, handle, ledgers, this::pace, clock, loop)
+        return rewrites.rewriter(handle, stream, run, ReplacementUse.USE_MERGE, rewrites::pace)
                 .keepAll()
-                .thenApply(after -> {
-                    unfinished.remove(stream.id());
-                    return after;
-                })
                 .recoverWith(Exception.class, failure -> {
                     run.forEach(this::postpone);
-                    return cancelOwnAttempt(stream.id()).thenCompose(cancelled -> loop.failed(failure));
+                    return loop.failed(failure);
                 });
     }
 
@@ -304,30 +300,5 @@ final class RewriteWorker implements AutoCloseable {
     private boolean isPostponed(SegmentInfo segment) {
         Deadline until = postponed.getIfPresent(segment.ledger());
         return until != null && !until.expired(clock);
-    }
-
-    private Promise<Void> cancelOwnAttempt(StreamId stream) {
-        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
-        return restore.unlessRestoring(
-                () -> handle.read(Deadline.after(clock, METADATA_TIMEOUT))
-                        .thenCompose(latest -> {
-                            LedgerId copy = latest.rewriteLedger();
-                            return copy == null || !id.equals(latest.rewriteWorker())
-                                    ? loop.completed(latest)
-                                    : handle.change(
-                                            config.mutations().cancelRewrite(copy, clock.latestMillis()),
-                                            Deadline.after(clock, METADATA_TIMEOUT),
-                                            () -> true);
-                        })
-                        .thenRun(() -> {})
-                        .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
-                        .thenRun(() -> unfinished.remove(stream)),
-                loop);
-    }
-
-    private Promise<Void> pace(long bytes) {
-        return isOpen()
-                ? Async.delay(loop, Duration.ofSeconds(bytes).dividedBy(bytesPerSecond))
-                : loop.failed(new StreamException.Closed(Outcome.NOT_APPLIED, "the rewrite worker has stopped"));
     }
 }

@@ -192,7 +192,8 @@ final class StreamMaintenance {
     // ---- retention
 
     private Promise<StreamMetadata> correctAppendTimes(StreamMetadataHandle handle, StreamMetadata stream) {
-        if (stream.config().retention().ageMax().isZero()) {
+        if (stream.config().retention().ageMax().isZero()
+                && !stream.config().compaction().enabled()) {
             return loop.completed(stream);
         }
         return times.corrections(stream)

@@ -14,6 +14,7 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
+import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -36,6 +37,7 @@ final class StreamWorld {
     final SimWorld sim;
     final SimLedgers ledgers;
     NamespaceConfig config = NamespaceConfig.DEFAULT;
+    RewriteLimits rewriteLimits = RewriteLimits.DEFAULT;
     // The number of linearizable metadata reads by all processes.
     int metadataReads;
 
@@ -127,8 +129,9 @@ final class StreamWorld {
         Loops loops = node.loops("janitor", 1);
         MetaStore store = intercept.apply(node.metaStore());
         StreamNodes streams = new StreamNodes(store, layout(), config.recordSegmentsMax());
-        Janitor janitor = new Janitor(store, layout(), streams, ledgers.client(loops), timing, "janitor", loops.of(0));
-        janitor.start();
+        Janitor janitor = new Janitor(
+                store, layout(), streams, ledgers.client(loops), timing, "janitor", node.entropy(), loops.of(0));
+        janitor.start(rewriteLimits);
         return janitor;
     }
 

@@ -9,16 +9,28 @@ import io.daybook.stream.record.proto.ReplacementLabel;
  * @param version the version of a replacement, or 0 for the ledger of a writer
  * @param firstSeq the number of the first segment that a merge has replaced, or 0 if there was no merge
  * @param firstEpoch the epoch of that segment, or 0 if there was no merge
+ * @param compacted whether the segment can have sparse batches
+ * @param firstTombstone the offset of the first tombstone that a compaction pass has kept, or {@link #NO_TOMBSTONE}
  * @hidden
  */
 @Internal
-public record Lineage(long version, long firstSeq, long firstEpoch) {
-    public static final Lineage ORIGINAL = new Lineage(0, 0, 0);
+public record Lineage(long version, long firstSeq, long firstEpoch, boolean compacted, long firstTombstone) {
+    public static final long NO_TOMBSTONE = Long.MAX_VALUE;
+    public static final Lineage ORIGINAL = new Lineage(0, 0, 0, false, NO_TOMBSTONE);
 
     /** Returns the lineage of the content that a segment start describes. */
     public static Lineage of(ReplacementLabel label, long seq) {
         boolean merged = label.getVersion() > 0 && label.getFirstSeq() < seq;
-        return new Lineage(label.getVersion(), merged ? label.getFirstSeq() : 0, merged ? label.getFirstEpoch() : 0);
+        return new Lineage(
+                label.getVersion(),
+                merged ? label.getFirstSeq() : 0,
+                merged ? label.getFirstEpoch() : 0,
+                label.getCompacted(),
+                NO_TOMBSTONE);
+    }
+
+    Lineage withFirstTombstone(long offset) {
+        return new Lineage(version, firstSeq, firstEpoch, compacted, offset);
     }
 
     public boolean isMerged() {

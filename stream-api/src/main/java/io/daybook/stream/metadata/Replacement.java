@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The changes of a stream's metadata with which one ledger replaces a <em>run</em> of adjacent ended segments.
  * {@link #begin} registers the ledger in the stream's only rewrite slot, and assigns its version. {@link #commit} lists
- * it. Either turns the ledger into garbage instead if the run or the retention has changed, or if the stream is held.
+ * it. Either turns the ledger into garbage instead if the run or the settings for deletion have changed, or if the stream is held.
  *
  * @param before the metadata from which the run was chosen
  * @param worker the id of the worker, or null for the janitor
@@ -36,11 +36,21 @@ public record Replacement(
         return run.get(run.size() - 1);
     }
 
+    /** Returns the {@link Lineage#firstTombstone} of the run. */
+    public long firstTombstone() {
+        return run.stream()
+                .mapToLong(segment -> segment.lineage().firstTombstone())
+                .min()
+                .orElseThrow();
+    }
+
     /** Returns what the segment start says about the replacement. {@code begun} is the result of {@link #begin}. */
     public ReplacementLabel label(StreamMetadata begun) {
         return ReplacementLabel.newBuilder()
                 .setVersion(begun.stored().getLastVersion())
                 .setUse(use)
+                .setCompacted(use == ReplacementUse.USE_COMPACT
+                        || run.stream().anyMatch(segment -> segment.lineage().compacted()))
                 .setFirstSeq(run.get(0).firstSeq())
                 .setFirstEpoch(run.get(0).firstEpoch())
                 .setEndOffset(last().endOffset())
@@ -68,6 +78,12 @@ public record Replacement(
 
     /** Replaces the run with {@code copy}. A trim also truncates the stream to the start of the copy. */
     public Mutation commit(LedgerId copy, ReplacementLabel label, SegmentEnding content, long nowMillis) {
+        return commit(copy, label, content, firstTombstone(), nowMillis);
+    }
+
+    /** Commits a copy that has another {@link Lineage#firstTombstone} than the run. */
+    public Mutation commit(
+            LedgerId copy, ReplacementLabel label, SegmentEnding content, long firstTombstone, long nowMillis) {
         return new MaintenanceMutation("finish-rewrite", current -> !copy.equals(current.rewriteLedger()), current -> {
             int index = indexOfRun(current);
             if (index < 0) {
@@ -76,9 +92,14 @@ public record Replacement(
             int first = use == ReplacementUse.USE_TRIM ? 0 : index;
             return current.with(next -> {
                 for (SegmentInfo old : current.segments().subList(first, index + run.size())) {
-                    next.drop(old, upkeep.notBefore(old, nowMillis), !old.closedByRecovery());
+                    next.drop(old, upkeep.notBefore(old, nowMillis), !old.hasFencedWriter());
                 }
-                next.segments.add(first, last().replaced(copy, content, Lineage.of(label, last().seq())));
+                next.segments.add(
+                        first,
+                        last().replaced(
+                                        copy,
+                                        content,
+                                        Lineage.of(label, last().seq()).withFirstTombstone(firstTombstone)));
                 next.stored = next.stored.toBuilder()
                         .clearRewriteLedgerId()
                         .clearRewrite()
@@ -95,13 +116,14 @@ public record Replacement(
     /** Returns where the run starts in the stream's segments, or -1 if it may no longer be replaced. */
     private int indexOfRun(StreamMetadata current) {
         // The caller has checked that the owner in its metadata supports merging, but a later owner may not.
-        boolean supported = use == ReplacementUse.USE_TRIM
+        boolean supported = use != ReplacementUse.USE_MERGE
                 || StreamFeature.MERGE.isSetIn(current)
                 || current.owner() == null
                 || current.epoch() == before.epoch();
         boolean permitted = supported
                 && !RestoreMutations.isHeld(current)
-                && current.config().retention().equals(before.config().retention());
+                && current.config().retention().equals(before.config().retention())
+                && current.config().compaction().equals(before.config().compaction());
         return permitted ? Collections.indexOfSubList(current.segments(), run) : -1;
     }
 }

@@ -46,8 +46,10 @@ public final class RestoreMutations {
 
     /** Holds a stream, and optionally keeps the {@link #backupEnd} and {@link #shortenedEnd} of an earlier restore. */
     public static byte[] hold(byte[] node, boolean keepBackupEnd, boolean keepShortenedEnd) {
-        StreamRecord.Builder stream =
-                StreamMetadataFormat.parse(node).toBuilder().clearOwner().clearConfirmedName();
+        StreamRecord.Builder stream = StreamMetadataFormat.parse(node).toBuilder()
+                .clearOwner()
+                .clearConfirmedName()
+                .clearCompaction();
         if (stream.getState() != StreamState.DELETING) {
             if (!keepBackupEnd || !stream.hasBackupEnd()) {
                 stream.setBackupEnd(stream.getTail().getNextOffset());
@@ -160,14 +162,20 @@ public final class RestoreMutations {
                 }));
     }
 
-    /** Empties the rewrite slot, adds the garbage, and sets the features that the segments need. */
+    /** Empties the rewrite slot, resets compaction, adds the garbage, and sets the features that the segments need. */
     private static void settle(
             StreamMetadata current, List<LedgerId> unused, long garbageNotBefore, StreamMetadata.Draft next) {
         addGarbage(current, unused, garbageNotBefore, next);
-        next.stored =
-                next.stored.toBuilder().clearRewriteLedgerId().clearRewrite().build();
+        next.stored = next.stored.toBuilder()
+                .clearRewriteLedgerId()
+                .clearRewrite()
+                .clearCompaction()
+                .build();
         if (next.segments.stream().anyMatch(segment -> segment.lineage().isMerged())) {
             StreamFeature.MERGE.setIn(next);
+        }
+        if (next.segments.stream().anyMatch(segment -> segment.lineage().compacted())) {
+            StreamFeature.COMPACTION.setIn(next);
         }
     }
 

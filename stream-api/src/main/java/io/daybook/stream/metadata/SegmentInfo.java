@@ -151,7 +151,8 @@ public record SegmentInfo(
                 content.maxTxid(),
                 createdMillis,
                 closedMillis,
-                false,
+                // A later pass must still know that the writer may have unresolved appends.
+                closedByRecovery && copyLineage.compacted(),
                 appendedByMillis,
                 content.controlBytes(),
                 content.maxEventTime(),
@@ -224,6 +225,11 @@ public record SegmentInfo(
                 controlBytes,
                 maxEventTime,
                 lineage);
+    }
+
+    /** Returns whether the ledger is that of a fenced writer, which may still try to append. */
+    public boolean hasFencedWriter() {
+        return closedByRecovery && !lineage.compacted();
     }
 
     /** Returns the first of the segment numbers that this segment stands for. */

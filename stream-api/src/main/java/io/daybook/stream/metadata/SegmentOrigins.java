@@ -21,6 +21,7 @@ public final class SegmentOrigins {
         StreamSettings settings = StreamMetadataFormat.settings(config, StreamSettings.getDefaultInstance()).toBuilder()
                 .clearProperties()
                 .clearRetention()
+                .clearCompaction()
                 .build();
         return SegmentOrigin.newBuilder()
                 .setNamespace(namespace)
@@ -30,7 +31,7 @@ public final class SegmentOrigins {
                 .build();
     }
 
-    /** Returns the stream's configuration without retention and properties, or null if the origin has none. */
+    /** Returns the stream's configuration without retention, compaction and properties, or null if the origin has none. */
     public static @Nullable StreamConfig config(SegmentOrigin origin) {
         try {
             return origin.getSettings().isEmpty()

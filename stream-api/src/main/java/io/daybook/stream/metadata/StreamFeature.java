@@ -17,7 +17,10 @@ public enum StreamFeature {
     MERGE(Feature.FEATURE_MERGE),
 
     /** The compressed records of a Kafka producer are stored unchanged. Kafka consumers then need the producer's codec. */
-    KAFKA_BATCHES(Feature.FEATURE_KAFKA_BATCHES);
+    KAFKA_BATCHES(Feature.FEATURE_KAFKA_BATCHES),
+
+    /** Key compaction leaves holes in the offsets. */
+    COMPACTION(Feature.FEATURE_COMPACTION);
 
     private final Feature stored;
 

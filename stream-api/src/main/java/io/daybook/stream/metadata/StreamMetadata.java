@@ -7,6 +7,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.SegmentInfo.State;
+import io.daybook.stream.metadata.proto.Feature;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.record.TailState;
 import java.util.ArrayList;
@@ -56,6 +57,9 @@ public record StreamMetadata(
         segments = List.copyOf(segments);
         garbage = List.copyOf(garbage);
         check(segments);
+        if (config.compaction().enabled() && !stored.getFeaturesList().contains(Feature.FEATURE_COMPACTION)) {
+            stored = stored.toBuilder().addFeatures(Feature.FEATURE_COMPACTION).build();
+        }
     }
 
     /** Returns the metadata of a new stream. */

@@ -8,6 +8,7 @@ import io.daybook.ledger.DigestType;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.Replication;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -17,6 +18,7 @@ import io.daybook.stream.TxidMode;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.ClosedBy;
+import io.daybook.stream.metadata.proto.CompactionSettings;
 import io.daybook.stream.metadata.proto.OwnerRecord;
 import io.daybook.stream.metadata.proto.PageReference;
 import io.daybook.stream.metadata.proto.RetentionPolicy;
@@ -296,7 +298,12 @@ public final class StreamMetadataFormat {
                 descriptor.getAppendedByMs(),
                 descriptor.getControlBytes(),
                 descriptor.getMaxEventTime(),
-                new Lineage(descriptor.getVersion(), descriptor.getFirstSeq(), descriptor.getFirstEpoch()));
+                new Lineage(
+                        descriptor.getVersion(),
+                        descriptor.getFirstSeq(),
+                        descriptor.getFirstEpoch(),
+                        descriptor.getCompacted(),
+                        descriptor.hasFirstTombstone() ? descriptor.getFirstTombstone() : Lineage.NO_TOMBSTONE));
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
@@ -322,7 +329,12 @@ public final class StreamMetadataFormat {
                 .setMaxEventTime(segment.maxEventTime())
                 .setVersion(segment.lineage().version())
                 .setFirstSeq(segment.lineage().firstSeq())
-                .setFirstEpoch(segment.lineage().firstEpoch());
+                .setFirstEpoch(segment.lineage().firstEpoch())
+                .setCompacted(segment.lineage().compacted())
+                .clearFirstTombstone();
+        if (segment.lineage().firstTombstone() != Lineage.NO_TOMBSTONE) {
+            builder.setFirstTombstone(segment.lineage().firstTombstone());
+        }
         if (segment.startOffset() != SegmentInfo.UNKNOWN) {
             builder.setStartOffset(segment.startOffset());
         }
@@ -360,6 +372,15 @@ public final class StreamMetadataFormat {
                 .putAllProperties(config.properties());
         if (stored.hasRetention() || !config.retention().equals(Retention.FOREVER)) {
             builder.setRetention(retention(config.retention(), stored.getRetention()));
+        }
+        CompactionPolicy compaction = config.compaction();
+        if (stored.hasCompaction() || !compaction.equals(CompactionPolicy.OFF)) {
+            builder.getCompactionBuilder()
+                    .setEnabled(compaction.enabled())
+                    .setMinLagMs(compaction.lagMin().toMillis())
+                    .setMaxLagMs(compaction.lagMax().toMillis())
+                    .setDirtyRatio(compaction.dirtyRatio())
+                    .setTombstoneRetentionMs(compaction.tombstoneRetention().toMillis());
         }
         return builder.build();
     }
@@ -399,7 +420,17 @@ public final class StreamMetadataFormat {
                         DataSize.bytes(s.getRetention().getHardCapBytes())),
                 s.getRequireFence(),
                 s.getEventTimes(),
-                s.getPropertiesMap());
+                s.getPropertiesMap(),
+                s.hasCompaction() ? compaction(s.getCompaction()) : CompactionPolicy.OFF);
+    }
+
+    private static CompactionPolicy compaction(CompactionSettings stored) {
+        return new CompactionPolicy(
+                stored.getEnabled(),
+                Duration.ofMillis(stored.getMinLagMs()),
+                Duration.ofMillis(stored.getMaxLagMs()),
+                stored.getDirtyRatio(),
+                Duration.ofMillis(stored.getTombstoneRetentionMs()));
     }
 
     private static DigestType digest(int number) {

@@ -42,7 +42,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                     next.head = Math.max(current.head(), offset);
                     int count = removable(current, next.head);
                     for (SegmentInfo segment : current.segments().subList(0, count)) {
-                        next.drop(segment, notBefore(segment, nowMillis), !segment.closedByRecovery());
+                        next.drop(segment, notBefore(segment, nowMillis), !segment.hasFencedWriter());
                     }
                 }));
     }
@@ -179,7 +179,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     long notBefore(SegmentInfo segment, long nowMillis) {
         long read = nowMillis + readGraceMillis;
-        return segment.closedByRecovery() ? Math.max(read, segment.closedMillis() + fencedDeleteDelayMillis) : read;
+        return segment.hasFencedWriter() ? Math.max(read, segment.closedMillis() + fencedDeleteDelayMillis) : read;
     }
 
     /**

@@ -10,6 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.memory.ClientMemory;
 import io.daybook.stream.memory.ReaderAccount;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.SparseBatchBuilder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +83,8 @@ final class ReadAhead {
     private int taken;
     // The offset of the next record to take.
     private long offset;
+    // The end of the last batch that was decoded or copied completely. It can be after the last record of that batch.
+    private long unpackedEnd = -1;
     // The segment of the last record taken.
     private long segment;
     private @Nullable StreamException decodeFailure;
@@ -291,8 +294,11 @@ final class ReadAhead {
                 && listener.mayDiscard()) {
             if (decodedBytes > allowance) {
                 clearDecoded();
+                unpackedEnd = -1;
             }
-            discardFrom(taken < records.size() ? records.get(records.size() - 1).offset() + 1 : offset);
+            discardFrom(Math.max(
+                    unpackedEnd,
+                    taken < records.size() ? records.get(records.size() - 1).offset() + 1 : offset));
         }
         updateAccount();
     }
@@ -387,7 +393,10 @@ final class ReadAhead {
         try (RecordBatch batch = batches.remove().batch()) {
             addBufferedBytes(-batch.size());
             segment = batch.header().seq();
-            return batch.stored();
+            // The batches of a compacted segment have other boundaries than those that they replace.
+            boolean overlaps = unpackedEnd == offset && batch.header().baseOffset() < offset;
+            unpackedEnd = batch.header().endOffset();
+            return overlaps ? SparseBatchBuilder.suffix(batch.stored(), offset) : batch.stored();
         }
     }
 
@@ -410,35 +419,58 @@ final class ReadAhead {
         }
         List<Gap> out = new ArrayList<>();
         while (atGap()) {
-            Gap gap = gaps.remove();
+            Gap gap = offset < gaps.element().from()
+                    ? new Gap(offset, gaps.element().from(), Gap.Reason.REMOVED)
+                    : gaps.remove();
             offset = gap.to();
             out.add(gap);
         }
         return out;
     }
 
+    /** Takes the hole after the last record, if there is one and nothing is buffered after it. */
+    List<Gap> takeTrailingHole() {
+        if (!isDrained() || offset == position) {
+            return List.of();
+        }
+        Gap hole = new Gap(offset, position, Gap.Reason.REMOVED);
+        offset = position;
+        return List.of(hole);
+    }
+
+    /** Returns whether all fetched records have been taken. */
+    boolean isDrained() {
+        return offsetAfterHole() == position;
+    }
+
+    /** Returns the first offset that is neither taken nor known to be in a hole. */
+    private long offsetAfterHole() {
+        return taken < records.size() || !putBack.isEmpty() ? offset : Math.max(offset, unpackedEnd);
+    }
+
     private boolean atGap() {
         Gap next = gaps.peek();
-        return next != null && next.from() <= offset;
+        return next != null && next.from() <= offsetAfterHole();
     }
 
     private boolean decodeNext() {
         while (!batches.isEmpty() && !atGap()) {
             RecordBatch next = batches.element().batch();
             try {
-                records = next.records(offset, account.decodedBytesMax());
+                records = next.records(offsetAfterHole(), account.decodedBytesMax());
                 taken = 0;
                 decodedBytes = ClientMemory.heapBytes(records);
                 segment = next.header().seq();
                 if (records.isEmpty()
                         || records.get(records.size() - 1).offset() + 1
                                 == next.header().endOffset()) {
+                    unpackedEnd = next.header().endOffset();
                     removeFirstBatch();
                 }
             } catch (StreamException invalid) {
                 removeFirstBatch();
                 if (invalid instanceof StreamException.Corrupt && skipped.contains(Gap.Reason.CORRUPT)) {
-                    gaps.addFirst(new Gap(offset, next.header().endOffset(), Gap.Reason.CORRUPT));
+                    gaps.addFirst(new Gap(offsetAfterHole(), next.header().endOffset(), Gap.Reason.CORRUPT));
                     return false;
                 }
                 decodeFailure = invalid;
@@ -459,12 +491,13 @@ final class ReadAhead {
     }
 
     /** Returns the most recently taken records, and the gaps before them, to the buffer after a cancelled read. */
-    void putBack(List<Gap> before, List<ReadRecord> undelivered) {
+    void putBack(List<Gap> before, List<ReadRecord> undelivered, long offsetBefore) {
+        offset = offsetBefore;
         for (int i = before.size() - 1; i >= 0; i--) {
             gaps.addFirst(before.get(i));
         }
         if (undelivered.isEmpty()) {
-            offset = before.isEmpty() ? offset : before.get(0).from();
+
             return;
         }
         List<ReadRecord> all = new ArrayList<>(undelivered);
@@ -472,7 +505,6 @@ final class ReadAhead {
         records = all;
         decodedBytes = ClientMemory.heapBytes(all);
         taken = 0;
-        offset = before.isEmpty() ? undelivered.get(0).offset() : before.get(0).from();
     }
 
     /** Returns the error from decoding the next batch, or null. No record is delivered after such an error. */
@@ -498,6 +530,7 @@ final class ReadAhead {
     }
 
     private void release() {
+        unpackedEnd = -1;
         closeCursor();
         releaseBatches();
         putBack.clear();

@@ -9,6 +9,7 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.Gap;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
@@ -320,6 +321,9 @@ final class SegmentCursor implements AutoCloseable {
         if (header.endOffset() <= position && !positioned) {
             // The batch ends before the requested offset.
             return false;
+        }
+        if (header.sparse() && !skipped.contains(Gap.Reason.REMOVED)) {
+            throw CompactionState.holesNotAccepted(stream.toString());
         }
         positioned |= !header.control() || header.baseOffset() >= position;
         missing = header.control() ? missing : null;

@@ -19,6 +19,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -219,6 +220,12 @@ public final class StreamReaders {
                 (position, failure) -> {
                     if (position == null) {
                         complete(opened, null, failure);
+                        return;
+                    }
+                    if (!options.skipped().contains(Gap.Reason.REMOVED)
+                            && CompactionState.mayHaveHoles(position.metadata())) {
+                        opened.completeExceptionally(CompactionState.holesNotAccepted(
+                                position.metadata().name()));
                         return;
                     }
                     TailingReader reader = new TailingReader(

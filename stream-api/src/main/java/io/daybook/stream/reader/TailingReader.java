@@ -268,6 +268,12 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         if (gaps.isEmpty() && out.isEmpty() && stored.isEmpty()) {
             // Decoding may just have turned a corrupt batch into a gap.
             gaps = readAhead.takeGaps();
+            if (gaps.isEmpty()
+                    && (failure != null
+                            || readAhead.position()
+                                    >= follower.metadata().tail().nextOffset())) {
+                gaps = readAhead.takeTrailingHole();
+            }
         }
         StreamException streamFailure = readAhead.decodeFailure();
         if (streamFailure != null && !closed) {
@@ -279,7 +285,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             pendingRead = null;
             delivery = new Delivery(request.promise, before, currentToken());
             if (!request.complete(new Records(out, atEnd(), gaps, stored))) {
-                readAhead.putBack(gaps, out);
+                readAhead.putBack(gaps, out, before.offset());
                 readAhead.putBackStored(stored, before.offset());
             }
             delivery = Delivery.none(currentToken());
@@ -646,7 +652,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private void checkForStall() {
         SegmentCursor cursor = readAhead.cursor();
         long position = readAhead.position();
-        boolean stuck = position == checkedPosition && cursor != null && position == readAhead.offset();
+        boolean stuck = position == checkedPosition && cursor != null && readAhead.isDrained();
         checkedPosition = position;
         if (!stuck || cursor == null || readAhead.isPaused()) {
             return;

@@ -5,7 +5,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
-import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
@@ -13,6 +12,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -189,21 +189,27 @@ final class TimeOrTxidSearch {
             try (entries;
                     RecordBatch batch =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
-                long first = batch.header().baseOffset();
-                if (kind == Kind.TXID && batch.header().hasTxids()) {
-                    for (ReadRecord each : batch.records(first)) {
-                        if (each.txid() >= value) {
-                            first = each.offset();
-                            break;
-                        }
-                    }
-                }
-                offset.complete(first);
+                offset.complete(firstMatch(batch));
             } catch (StreamException invalid) {
                 offset.completeExceptionally(invalid);
             }
         });
         return offset;
+    }
+
+    /** If compaction has removed all matching records of the batch, the result is the offset after it. */
+    private long firstMatch(RecordBatch batch) {
+        BatchHeader header = batch.header();
+        if (!header.sparse() && !(kind == Kind.TXID && header.hasTxids())) {
+            return header.baseOffset();
+        }
+        RecordCursor records = RecordCursor.ofVerified(batch.stored());
+        while (records.next()) {
+            if ((kind == Kind.TXID ? records.txid() : records.timestamp()) >= value) {
+                return records.offset();
+            }
+        }
+        return header.endOffset();
     }
 
     private void complete(long offset) {

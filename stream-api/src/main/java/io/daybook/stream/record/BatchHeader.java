@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param control true for a control batch, which has no records
  * @param codec the compression of the body
- * @param flags the 16 flag bits, as stored
+ * @param flags the 16 flag bits as stored, and one more for {@link #sparse}
  * @param headerLength the number of bytes before the body
  * @param bodyCrc the CRC32C of the stored body
  * @param streamId the id of the stream
@@ -143,7 +143,7 @@ public record BatchHeader(
                 frames);
     }
 
-    /** Returns whether each record stores its offset relative to the base offset. Reserved for compacted segments. */
+    /** Returns whether the batch covers {@link #recordCount} offsets, of which any number have no record. */
     public boolean sparse() {
         return (flags & RecordFormat.FLAG_SPARSE) != 0;
     }

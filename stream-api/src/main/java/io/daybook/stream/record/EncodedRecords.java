@@ -54,7 +54,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     public static EncodedRecords encode(List<LogRecord> records, Codec codec) {
         RecordSummary summary = new RecordSummary();
         for (LogRecord record : records) {
-            summary.add(record.contentBytes(), record.eventTime(), record.hasNullHeaderValue());
+            summary.add(record.key() != null, record.contentBytes(), record.eventTime(), record.hasNullHeaderValue());
         }
         boolean txids = records.get(0).txid() != LogRecord.NO_TXID;
         int sizeHint = (int) Math.min(RecordFormat.BODY_BYTES_MAX, summary.contentBytes() + 8L * records.size()) + 256;
@@ -113,7 +113,11 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
             RecordCursor cursor = RecordCursor.of(body, plainBytes.nioBuffer());
             RecordSummary summary = new RecordSummary();
             while (cursor.next()) {
-                summary.add(cursor.contentBytes(), cursor.eventTime(), cursor.hasNullableHeaderValues());
+                summary.add(
+                        cursor.keyLength() >= 0,
+                        cursor.contentBytes(),
+                        cursor.eventTime(),
+                        cursor.hasNullableHeaderValues());
             }
             return new EncodedRecords(body, summary);
         } finally {
@@ -150,7 +154,11 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                 if (index < first) {
                     start = cursor.valueIndex() + Math.max(0, cursor.valueLength());
                 } else {
-                    rest.add(cursor.contentBytes(), cursor.eventTime(), cursor.hasNullableHeaderValues());
+                    rest.add(
+                            cursor.keyLength() >= 0,
+                            cursor.contentBytes(),
+                            cursor.eventTime(),
+                            cursor.hasNullableHeaderValues());
                 }
             }
             byte[] bytes = ByteBufUtil.getBytes(plain, start, body.plainLength() - start);
@@ -188,6 +196,11 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     /** Returns whether a record has an event time or a null header value, which only some streams accept. */
     public boolean needsEventTimes() {
         return summary.needsEventTimes();
+    }
+
+    /** Returns whether every record has a key. */
+    public boolean allKeyed() {
+        return summary.allKeyed();
     }
 
     RecordSummary summary() {

@@ -131,16 +131,18 @@ public final class RecordBatch implements AutoCloseable {
      * {@code heapBytesMax}. The body is validated up to that record.
      */
     public List<ReadRecord> records(long fromOffset, long heapBytesMax) {
-        RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
+
         ByteBuf body = body();
         try {
             int skip = (int) Math.max(0, Math.min(header.recordCount(), fromOffset - header.baseOffset()));
             List<ReadRecord> records = new ArrayList<>(
-                    (int) Math.min(header.recordCount() - skip, heapBytesMax / ClientMemory.heapBytes(0, 0)));
+                    header.sparse()
+                            ? 0
+                            : (int) Math.min(header.recordCount() - skip, heapBytesMax / ClientMemory.heapBytes(0, 0)));
             long heapBytes = 0;
             RecordCursor cursor = RecordCursor.of(header, body.nioBuffer());
-            for (int i = 0; cursor.next(); i++) {
-                if (i >= skip) {
+            while (cursor.next()) {
+                if (cursor.offset() >= fromOffset) {
                     if (heapBytes >= heapBytesMax) {
                         break;
                     }

@@ -6,6 +6,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ public final class RecordCursor {
     private final int start;
     private final int end;
     private final int count;
+    private final boolean sparse;
     private final boolean eventTimes;
     private final long maxEventTime;
     // Both are NO_TXID if the records have no transaction ids.
@@ -37,7 +39,11 @@ public final class RecordCursor {
 
     // The index in bytes at which parsing continues.
     private int index;
+    // The offset of the current record, relative to that of the batch.
     private int record = -1;
+    // How much older than the batch the current record is.
+    private long timestampDelta;
+    private int movableIndex;
     private int recordEnd;
     private int attrs;
     private long txid;
@@ -62,6 +68,7 @@ public final class RecordCursor {
         this.recordEnd = start;
         this.end = bytes.limit();
         this.count = count;
+        this.sparse = header != null && header.sparse();
         this.eventTimes = header == null || header.eventTimes();
         this.maxEventTime = header == null ? Long.MAX_VALUE : header.maxEventTime();
         this.firstTxid = firstTxid;
@@ -88,7 +95,7 @@ public final class RecordCursor {
     }
 
     private static RecordCursor of(BatchHeader header, StoredBatch batch) {
-        RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
+
         byte[] plain = batch.bytes();
         int from = header.headerLength();
         int length = header.control() ? 0 : header.bodyLengthUncompressed();
@@ -125,7 +132,7 @@ public final class RecordCursor {
      */
     public boolean next() {
         index = recordEnd;
-        if (record + 1 == count) {
+        if (record + 1 == count || (sparse && index == end)) {
             checkEnd();
             return false;
         }
@@ -139,6 +146,9 @@ public final class RecordCursor {
         if (!RecordFormat.validAttributes(attrs, eventTimes)) {
             throw malformedRecord("has unknown attributes");
         }
+        if (sparse) {
+            readPosition();
+        }
         if (firstTxid != LogRecord.NO_TXID) {
             long next = firstTxid + number();
             if (next < txid || next > lastTxid) {
@@ -146,6 +156,7 @@ public final class RecordCursor {
             }
             txid = next;
         }
+        movableIndex = index;
         eventTime = LogRecord.NO_EVENT_TIME;
         if (has(RecordFormat.ATTR_EVENT_TIME)) {
             eventTime = number();
@@ -155,6 +166,16 @@ public final class RecordCursor {
         }
         readContent();
         return true;
+    }
+
+    private void readPosition() {
+        long offsetDelta = number();
+        long age = number();
+        if (offsetDelta < record || offsetDelta >= count || age < 0 || (record > 0 && age > timestampDelta)) {
+            throw malformedRecord("has an offset or a timestamp out of order");
+        }
+        record = (int) offsetDelta;
+        timestampDelta = age;
     }
 
     /** Moves before the first record. */
@@ -247,10 +268,7 @@ public final class RecordCursor {
         if (eventTime != LogRecord.NO_EVENT_TIME) {
             content = content.withEventTime(eventTime);
         }
-        BatchHeader batch = header();
-        return batch.hasTxids()
-                ? new ReadRecord(offset(), batch.timestamp(), txid, content.withTxid(txid))
-                : new ReadRecord(offset(), batch.timestamp(), batch.firstTxid(), content);
+        return new ReadRecord(offset(), timestamp(), txid(), header().hasTxids() ? content.withTxid(txid) : content);
     }
 
     private List<RecordHeader> headers() {
@@ -280,6 +298,29 @@ public final class RecordCursor {
         return header().baseOffset() + record;
     }
 
+    /** Returns the time of the append. */
+    public long timestamp() {
+        return header().timestamp() - timestampDelta;
+    }
+
+    public long txid() {
+        return header().hasTxids() ? txid : sparse ? timestamp() : header().firstTxid();
+    }
+
+    int attributes() {
+        return attrs;
+    }
+
+    /** Returns the size of the fields from the event time on, whose encoding does not depend on the batch. */
+    int movableLength() {
+        return recordEnd - movableIndex;
+    }
+
+    /** Appends those fields to an unpooled heap buffer. */
+    void copyMovable(ByteBuf to) {
+        RecordEncoder.copy(bytes.slice(movableIndex, movableLength()), to);
+    }
+
     /** Returns the event time, or {@link LogRecord#NO_EVENT_TIME}. */
     public long eventTime() {
         return eventTime;
@@ -287,7 +328,7 @@ public final class RecordCursor {
 
     /** Returns the event time, or the time of the append if the record has no event time. */
     public long eventTimeOrTimestamp() {
-        return eventTime == LogRecord.NO_EVENT_TIME ? header().timestamp() : eventTime;
+        return eventTime == LogRecord.NO_EVENT_TIME ? timestamp() : eventTime;
     }
 
     public int keyIndex() {
@@ -343,7 +384,7 @@ public final class RecordCursor {
         if (index != end) {
             throw malformed("encoded records have %d bytes after the last record".formatted(end - index));
         }
-        if (txid != lastTxid) {
+        if (txid != lastTxid && !sparse) {
             throw malformed(
                     "encoded records end with txid %d, but the %s declares %d".formatted(txid, source(), lastTxid));
         }

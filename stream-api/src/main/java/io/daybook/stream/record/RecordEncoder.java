@@ -77,7 +77,7 @@ public final class RecordEncoder {
         if (value != null) {
             copy(value, bytes);
         }
-        summary.add(content, eventTime, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
+        summary.add(key != null, content, eventTime, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
         count++;
     }
 
@@ -148,6 +148,22 @@ public final class RecordEncoder {
         writeHeaders(to, attrs, headers);
         if (value != null) {
             to.writeBytes(value);
+        }
+    }
+
+    /** Writes the fields of a record in a sparse batch that precede its {@link RecordCursor#movableLength} bytes. */
+    static void writeSparsePrefix(
+            ByteBuf to, int attrs, long offsetDelta, long timestampDelta, long txidDelta, int movableLength) {
+        Uvarint.write(
+                to,
+                recordSize(0, txidDelta, 0, 0, movableLength)
+                        + Uvarint.size(offsetDelta)
+                        + Uvarint.size(timestampDelta));
+        to.writeByte(attrs);
+        Uvarint.write(to, offsetDelta);
+        Uvarint.write(to, timestampDelta);
+        if (txidDelta != NO_TXID_DELTA) {
+            Uvarint.write(to, txidDelta);
         }
     }
 

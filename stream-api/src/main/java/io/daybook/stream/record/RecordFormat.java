@@ -25,6 +25,7 @@ public final class RecordFormat {
     static final int VERSION_EVENT_TIMES = 2;
     static final int KIND_DATA = 0;
     static final int KIND_CONTROL = 1;
+    static final int KIND_SPARSE = 2;
     /** The size of one producer frame in the header. */
     public static final int FRAME_BYTES = 28;
 
@@ -32,14 +33,17 @@ public final class RecordFormat {
 
     static final int FLAG_CODEC = 0b111;
     static final int FLAG_TXIDS = 1 << 3;
-    static final int FLAG_SPARSE = 1 << 4;
+
     static final int FLAG_PRODUCERS_SINCE_SNAPSHOT = 1 << 5;
     static final int FLAG_KAFKA_BODY = 1 << 6;
-    static final int FLAGS_RESERVED = 1 << 7;
+    static final int FLAGS_RESERVED = 1 << 4 | 1 << 7;
     static final int FLAG_SINGLES = 1 << 8;
     static final int FLAG_PER_RECORD = 1 << 9;
     static final int FLAG_APPEND_ENDS = 1 << 10;
     static final int FLAG_APPEND_CONTINUES = 1 << 11;
+
+    /** Stands for {@link #KIND_SPARSE} in a decoded header. It is beyond the stored flags. */
+    static final int FLAG_SPARSE = 1 << 16;
 
     static final int ATTR_KEY = 1;
     static final int ATTR_HEADERS = 1 << 1;
@@ -105,7 +109,7 @@ public final class RecordFormat {
         int fixedBytes = headerBytes(eventTimes);
         corruptUnless(headerLength >= fixedBytes, "a batch header of %s bytes", headerLength);
         int kind = entry.getUnsignedByte(at + 3);
-        unsupportedUnless(kind <= KIND_CONTROL, "a batch of kind %s", kind);
+        unsupportedUnless(kind <= KIND_SPARSE, "a batch of kind %s", kind);
         int flags = entry.getUnsignedShort(at + AT_FLAGS);
         unsupportedUnless((flags & FLAGS_RESERVED) == 0, "a batch with reserved flags %s", flags);
         int codec = flags & FLAG_CODEC;
@@ -122,7 +126,7 @@ public final class RecordFormat {
         BatchHeader header = new BatchHeader(
                 kind == KIND_CONTROL,
                 CODECS[codec],
-                flags,
+                kind == KIND_SPARSE ? flags | FLAG_SPARSE : flags,
                 headerLength,
                 entry.getInt(at + 12),
                 entry.getLong(at + 16),
@@ -152,7 +156,7 @@ public final class RecordFormat {
         int at = bytes.position();
         bytes.putShort(at, (short) MAGIC);
         bytes.put(at + 2, (byte) (header.eventTimes() ? VERSION_EVENT_TIMES : VERSION_PLAIN));
-        bytes.put(at + 3, (byte) (header.control() ? KIND_CONTROL : KIND_DATA));
+        bytes.put(at + 3, (byte) (header.control() ? KIND_CONTROL : header.sparse() ? KIND_SPARSE : KIND_DATA));
         bytes.putShort(at + AT_FLAGS, (short) header.flags());
         bytes.putShort(at + AT_HEADER_LENGTH, (short) header.headerLength());
         bytes.putInt(at + 12, header.bodyCrc());
@@ -240,19 +244,18 @@ public final class RecordFormat {
                 header.baseOffset());
         if (header.control()) {
             corruptUnless(
-                    header.recordCount() == 0
-                            && header.frames().isEmpty()
-                            && !header.hasTxids()
-                            && !header.sparse()
-                            && plain >= 1,
+                    header.recordCount() == 0 && header.frames().isEmpty() && !header.hasTxids() && plain >= 1,
                     "a control batch with records");
         } else {
             // A record takes at least two bytes.
             corruptUnless(
-                    header.recordCount() >= 1 && header.recordCount() <= plain / 2,
+                    header.recordCount() >= 1 && (header.sparse() || header.recordCount() <= plain / 2),
                     "%s records in %s bytes",
                     header.recordCount(),
                     plain);
+            corruptUnless(
+                    !header.sparse() || (header.frames().isEmpty() && !header.hasKafkaBody()),
+                    "a sparse batch with producer frames or a Kafka body");
             corruptUnless(header.firstTxid() <= header.lastTxid(), "transaction ids that decrease");
             corruptUnless(!header.hasTxids() || header.firstTxid() >= 0, "a negative transaction id");
         }

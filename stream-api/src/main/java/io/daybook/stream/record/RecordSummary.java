@@ -6,13 +6,19 @@ final class RecordSummary {
     private long contentBytes;
     private long recordBytesMax;
     private boolean nullHeaderValues;
+    private boolean allKeyed = true;
 
     /** Adds one record, whose key, headers and value have {@code bytes} in total. */
-    void add(long bytes, long eventTime, boolean nullHeaderValue) {
+    void add(boolean keyed, long bytes, long eventTime, boolean nullHeaderValue) {
+        allKeyed &= keyed;
         contentBytes += bytes;
         recordBytesMax = Math.max(recordBytesMax, bytes);
         eventTimes.add(eventTime);
         nullHeaderValues |= nullHeaderValue;
+    }
+
+    boolean allKeyed() {
+        return allKeyed;
     }
 
     long contentBytes() {

@@ -30,7 +30,8 @@ final class AttemptLookup {
             // The offset belongs to a segment of an earlier owner.
             SegmentInfo segment = segmentContaining(offset, metadata, env);
             stored = segment.firstEpoch() <= attempt.epoch() && attempt.epoch() <= segment.epoch();
-            if (stored && segment.firstEpoch() != segment.epoch()) {
+            // No later owner can have assigned an offset of the last epoch again within this segment.
+            if (stored && attempt.epoch() != segment.epoch()) {
                 throw new StreamException.Unavailable(
                         Outcome.UNKNOWN,
                         "cannot determine whether the append at offset %d of stream %s was stored: its segment was merged with those of other writers; read that offset"

@@ -12,7 +12,7 @@ import io.daybook.stream.record.RecordParts;
 import java.util.List;
 
 /**
- * Validates the sizes, txids and event times of an append, and computes its size. These checks do not depend on earlier appends, so
+ * Validates the sizes, keys, txids and event times of an append, and computes its size. These checks do not depend on earlier appends, so
  * they run on the caller's thread. Thread-safe.
  */
 final class RecordLimits {
@@ -77,6 +77,7 @@ final class RecordLimits {
     private long size(EncodedRecords records) {
         EncodedBody body = records.body();
         checkTxid(body.hasTxids());
+        checkKey(records.allKeyed());
         if (!eventTimes && records.needsEventTimes()) {
             throw RecordFormat.noEventTimes(env.name());
         }
@@ -89,6 +90,7 @@ final class RecordLimits {
     int size(LogRecord record) {
         long content = record.contentBytes();
         checkRecordSize(content);
+        checkKey(record.key() != null);
         checkTxid(record.txid() != LogRecord.NO_TXID);
         if (!eventTimes && RecordFormat.needsEventTimes(record)) {
             throw RecordFormat.noEventTimes(env.name());
@@ -109,6 +111,13 @@ final class RecordLimits {
             throw new StreamException.TooLarge(
                     "a record of %d bytes for stream %s is over the limit of %d; nothing was sent"
                             .formatted(content, env.name(), recordBytesMax));
+        }
+    }
+
+    private void checkKey(boolean hasKey) {
+        if (!hasKey && env.config().compaction().enabled()) {
+            throw new StreamException.Invalid(
+                    "stream %s is compacted, so every record needs a key".formatted(env.name()));
         }
     }
 

@@ -29,21 +29,18 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.LongFunction;
 import java.util.zip.CRC32C;
 
 /** Writes the ledger that replaces a run of segments, and verifies it. Confined to one loop. */
 final class ReplacementLedger {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff WINDOW_BACKOFF = Backoff.exponential(Duration.ofMillis(1), Duration.ofMillis(100));
-    private static final int READ_ENTRIES_MAX = 1_000;
-    private static final long READ_BYTES_MAX = 4 << 20;
+
     private static final ByteBufAllocator ALLOCATOR = ByteBufAllocator.DEFAULT;
 
     private final StreamMetadata stream;
     private final SegmentInfo segment;
-    private final LongFunction<Promise<Void>> pace;
+    private final RewriteScan scan;
     private final Loop loop;
     private final LedgerWriter ledger;
     private final TailState from;
@@ -60,11 +57,11 @@ final class ReplacementLedger {
             StreamMetadata stream,
             SegmentInfo segment,
             TailState from,
-            LongFunction<Promise<Void>> pace,
+            RewriteScan scan,
             Loop loop) {
         this.stream = stream;
         this.segment = segment;
-        this.pace = pace;
+        this.scan = scan;
         this.loop = loop;
         this.ledger = ledger;
         this.from = from;
@@ -94,13 +91,18 @@ final class ReplacementLedger {
 
     /** Copies the batches with records among the entries {@code first} to {@code last}. */
     Promise<Void> appendBatches(LedgerReader source, long first, long last) {
-        return forEachEntry(source, first, last, this::appendIfRecords);
+        return scan.forEachEntry(source, first, last, () -> true, this::appendIfRecords);
+    }
+
+    /** Appends batches that need not be closed. */
+    Promise<Void> appendAll(List<RecordBatch> batches) {
+        return Async.forEach(loop, batches, 1, this::append);
     }
 
     /** Reads the closed ledger back. Fails with Corrupt if it differs from what was written. */
     Promise<Void> verify(LedgerReader reader) {
         CRC32C read = new CRC32C();
-        return forEachEntry(reader, 0, entries - 1, entry -> {
+        return scan.forEachEntry(reader, 0, entries - 1, () -> true, entry -> {
                     read.update(entry.payload().nioBuffer());
                     return loop.completed(null);
                 })
@@ -112,31 +114,6 @@ final class ReplacementLedger {
                                 null);
                     }
                 });
-    }
-
-    private Promise<Void> forEachEntry(
-            LedgerReader source, long first, long last, Function<LedgerEntry, Promise<Void>> step) {
-        Promise<Void> done = loop.promise();
-        forEachEntry(source, first, last, step, done);
-        return done;
-    }
-
-    private void forEachEntry(
-            LedgerReader source, long first, long last, Function<LedgerEntry, Promise<Void>> step, Promise<Void> done) {
-        if (first > last) {
-            done.complete(null);
-            return;
-        }
-        int count = (int) Math.min(READ_ENTRIES_MAX, last - first + 1);
-        loop.adopt(source.readBatch(first, count, READ_BYTES_MAX))
-                .thenCompose(read -> pace.apply(read.entries().stream()
-                                .mapToLong(entry -> entry.payload().readableBytes())
-                                .sum())
-                        .thenCompose(paced -> Async.forEach(loop, read.entries(), 1, step))
-                        .thenApply(stepped -> first + read.size())
-                        .whenComplete((next, failure) -> read.close()))
-                .thenAccept(next -> forEachEntry(source, next, last, step, done))
-                .onComplete(continued -> {}, done::completeExceptionally);
     }
 
     private Promise<Void> appendIfRecords(LedgerEntry entry) {

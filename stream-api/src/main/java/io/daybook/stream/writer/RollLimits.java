@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * The size and age at which a segment rolls. Retention deletes whole segments, so a segment also rolls at a quarter of
- * each retention limit.
+ * each retention limit, and of the maximum compaction lag.
  *
  * @param bytes the limit for all stored bytes
  * @param recordBytes the limit for the bytes of batches with records, which are the bytes that retention counts
@@ -29,6 +29,10 @@ record RollLimits(long bytes, long recordBytes, long recordBytesDelayNanos, long
         if (!retention.ageMax().isZero()) {
             ageNanos =
                     Math.min(ageNanos, Math.max(ageMinNanos, retention.ageMax().toNanos() / SEGMENTS_PER_LIMIT));
+        }
+        Duration lagMax = config.compaction().lagMax();
+        if (config.compaction().enabled() && !lagMax.isZero()) {
+            ageNanos = Math.min(ageNanos, Math.max(ageMinNanos, lagMax.toNanos() / SEGMENTS_PER_LIMIT));
         }
         long size = retention.sizeMax().bytes();
         if (size == 0 && retention.unread() && retention.limited()) {

@@ -414,6 +414,12 @@ final class SegmentChain implements OwnerLease.Listener {
                 && NameWithdrawal.isOwnedByProxy(knownMetadata())
                 && MetadataRollback.between(knownMetadata(), latest) == null) {
             onRefused(Objects.requireNonNull(env.mutations().ownerRefusal(latest)));
+        } else if (current != null
+                && current.hasData()
+                && current.startOffset() < latest.stored().getCompaction().getRequestedOffset()) {
+            // Only closed segments are compacted.
+            current.requireRoll();
+            considerRoll();
         }
     }
 

@@ -17,13 +17,17 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.SegmentOrigins;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
+import io.daybook.stream.record.SparseBatchBuilder;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.writer.SegmentRecovery.Tail;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SegmentRewriter {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final int SPARSE_BATCH_BYTES = 128 << 10;
 
     /**
      * A possible cut point, directly after {@code entry}.
@@ -52,10 +57,12 @@ public final class SegmentRewriter {
     private final SegmentInfo segment;
     private final StreamMetadataHandle metadataHandle;
     private final LedgerClient ledgers;
-    private final LongFunction<Promise<Void>> pace;
+    private final RewriteScan scan;
     private final CheckedClock clock;
     private final Loop loop;
     private final OpenOptions options;
+    private LongSupplier firstTombstone;
+    private @Nullable LedgerId written;
 
     /**
      * Prepares a replacement.
@@ -76,7 +83,8 @@ public final class SegmentRewriter {
         this.segment = replacement.last();
         this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
-        this.pace = pace;
+        this.scan = new RewriteScan(ledgers, pace, loop);
+        this.firstTombstone = replacement::firstTombstone;
         this.clock = clock;
         this.loop = loop;
         this.options = OpenOptions.DEFAULT.withLoop(loop);
@@ -96,7 +104,7 @@ public final class SegmentRewriter {
      */
     public Promise<StreamMetadata> keepNewest(long keepBytes, long gainBytesMin) {
         long lengthMax = segment.recordBytes() - keepBytes;
-        return withReader(
+        return scan.withReader(
                 segment.ledger(),
                 source -> cutAfter(source, 0)
                         .thenCompose(start -> findCut(source, start, segment.lastEntry(), lengthMax))
@@ -111,7 +119,7 @@ public final class SegmentRewriter {
 
     /** Copies all records of a run of closed segments, and completes with the stream's metadata. */
     public Promise<StreamMetadata> keepAll() {
-        return withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
+        return scan.withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
                 .thenCompose(start -> tail().thenCompose(tail -> replace(
                         start.state(),
                         tail,
@@ -119,8 +127,41 @@ public final class SegmentRewriter {
                                 loop,
                                 replacement.run(),
                                 1,
-                                each -> withReader(
+                                each -> scan.withReader(
                                         each.ledger(), source -> copy.appendBatches(source, 1, each.lastEntry()))))));
+    }
+
+    /**
+     * Repacks the matching records of a run of closed segments into sparse batches, and completes with the stream's metadata.
+     *
+     * @param keptTombstone returns the offset of the first tombstone that {@code keep} has accepted
+     */
+    public Promise<StreamMetadata> keepMatching(Predicate<RecordCursor> keep, LongSupplier keptTombstone) {
+        firstTombstone = keptTombstone;
+        return scan.withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
+                .thenCompose(start ->
+                        tail().thenCompose(tail -> replace(start.state(), tail, copy -> repack(keep, copy))));
+    }
+
+    private Promise<Void> repack(Predicate<RecordCursor> keep, ReplacementLedger copy) {
+        SparseBatchBuilder batches = new SparseBatchBuilder(
+                segment.seq(),
+                replacement.run().get(0).startOffset(),
+                stream.config().codec(),
+                Math.min(SPARSE_BATCH_BYTES, ledgers.payloadBytesMax() / 4));
+        return Async.forEach(
+                        loop,
+                        replacement.run(),
+                        1,
+                        each -> scan.forEachBatch(
+                                stream.id(), each, () -> true, records -> copy.appendAll(batches.add(records, keep))))
+                .thenCompose(done -> copy.appendAll(batches.finish()));
+    }
+
+    /** Returns whether the stream lists the ledger of this attempt as a segment. */
+    public boolean isCommittedIn(StreamMetadata after) {
+        SegmentInfo listed = after.segment(segment.seq());
+        return listed != null && listed.ledger().equals(written);
     }
 
     private Promise<Tail> tail() {
@@ -163,7 +204,7 @@ public final class SegmentRewriter {
                 .thenCompose(ledger -> change(replacement.begin(ledger.ledger(), clock.latestMillis()))
                         .thenCompose(begun -> ledger.ledger().equals(begun.rewriteLedger())
                                 ? fillAndCommit(
-                                        new ReplacementLedger(ledger, stream, segment, from, pace, loop),
+                                        new ReplacementLedger(ledger, stream, segment, from, scan, loop),
                                         replacement.label(begun),
                                         tail,
                                         fill)
@@ -180,20 +221,14 @@ public final class SegmentRewriter {
             ReplacementLabel label,
             Tail tail,
             Function<ReplacementLedger, Promise<Void>> fill) {
+        written = copy.id();
         return copy.appendStart(
                         SegmentOrigins.of(namespace, stream.name(), stream.head(), stream.config()), label, tail)
                 .thenCompose(done -> fill.apply(copy))
                 .thenCompose(done -> copy.finish(tail))
-                .thenCompose(content -> withReader(copy.id(), copy::verify)
-                        .thenCompose(verified ->
-                                change(replacement.commit(copy.id(), label, content, clock.latestMillis()))));
-    }
-
-    private <T extends @Nullable Object> Promise<T> withReader(
-            LedgerId ledger, Function<LedgerReader, Promise<T>> use) {
-        return loop.adopt(ledgers.open(ledger, options))
-                .thenCompose(reader ->
-                        Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
+                .thenCompose(content -> scan.withReader(copy.id(), copy::verify)
+                        .thenCompose(verified -> change(replacement.commit(
+                                copy.id(), label, content, firstTombstone.getAsLong(), clock.latestMillis()))));
     }
 
     private Promise<StreamMetadata> change(Mutation mutation) {

@@ -169,6 +169,10 @@ final class SegmentWriter {
                 env.config().eventTimes() ? before.maxEventTime() : LogRecord.NO_EVENT_TIME);
     }
 
+    long startOffset() {
+        return from.nextOffset();
+    }
+
     /** Sends the start marker, which is the first entry of every segment. */
     void sendStart(String name, long head) {
         sendControl(

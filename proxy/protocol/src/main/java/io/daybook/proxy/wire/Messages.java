@@ -270,6 +270,7 @@ public final class Messages {
             case TRUNCATED -> io.daybook.proxy.proto.Gap.Reason.TRUNCATED;
             case LOST -> io.daybook.proxy.proto.Gap.Reason.LOST;
             case CORRUPT -> io.daybook.proxy.proto.Gap.Reason.CORRUPT;
+            case REMOVED -> io.daybook.proxy.proto.Gap.Reason.REMOVED;
         };
     }
 
@@ -278,6 +279,7 @@ public final class Messages {
             case TRUNCATED -> Gap.Reason.TRUNCATED;
             case LOST -> Gap.Reason.LOST;
             case CORRUPT -> Gap.Reason.CORRUPT;
+            case REMOVED -> Gap.Reason.REMOVED;
             default -> throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST or CORRUPT");
         };
     }

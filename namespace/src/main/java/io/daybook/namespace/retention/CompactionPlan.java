@@ -1,0 +1,120 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.metadata.CompactionState;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.CompactionRecord;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * Decides what the compaction of a stream has to do. All decisions are pure functions.
+ *
+ * @param nowMillis a lower bound of the current time
+ * @param limit the end of the last segment that may be compacted; records from here on are not removed, and remove no others
+ */
+record CompactionPlan(StreamMetadata stream, long nowMillis, long limit) {
+    static final long NEVER = Long.MAX_VALUE;
+
+    /** Plans with {@code firstUnread}, the lowest offset of the cursors that compaction waits for. */
+    static CompactionPlan of(StreamMetadata stream, long nowMillis, long firstUnread) {
+        Duration lagMin = stream.config().compaction().lagMin();
+        long limit = stream.head();
+        for (SegmentInfo segment : stream.segments()) {
+            if (segment.state() == SegmentInfo.State.CLOSED
+                    && segment.endOffset() > Math.max(stream.head(), segment.startOffset())) {
+                if (segment.endOffset() > firstUnread
+                        || (!lagMin.isZero() && reachesAge(segment, lagMin) > nowMillis)) {
+                    break;
+                }
+                limit = segment.endOffset();
+            }
+        }
+        return new CompactionPlan(stream, nowMillis, limit);
+    }
+
+    /** The janitor supplies a missing append time. */
+    private static long reachesAge(SegmentInfo segment, Duration age) {
+        return segment.appendedByMillis() == 0 ? NEVER : segment.appendedByMillis() + age.toMillis();
+    }
+
+    private CompactionRecord state() {
+        return stream.stored().getCompaction();
+    }
+
+    private CompactionPolicy policy() {
+        return stream.config().compaction();
+    }
+
+    long cleanOffset() {
+        return CompactionState.cleanOffset(stream);
+    }
+
+    /** Returns the closed segments that have offsets from {@code from} up to the limit. */
+    List<SegmentInfo> segmentsFrom(long from) {
+        return stream.segments().stream()
+                .filter(segment -> segment.state() == SegmentInfo.State.CLOSED
+                        && segment.endOffset() > Math.max(from, segment.startOffset())
+                        && segment.endOffset() <= limit)
+                .toList();
+    }
+
+    boolean isPassDue() {
+        if (segmentsFrom(stream.head()).stream()
+                .anyMatch(segment -> segment.lineage().firstTombstone() < Math.min(state().getHorizon(), limit - 1))) {
+            return true;
+        }
+        long clean = cleanOffset();
+        return clean < limit
+                && (clean < state().getPassLimit()
+                        || (isRequestClosed() && clean < state().getRequestedOffset())
+                        || lagMaxMillis() <= nowMillis
+                        || CompactionState.bytesBetween(stream, clean, limit)
+                                >= policy().dirtyRatio() * CompactionState.bytesBetween(stream, stream.head(), limit));
+    }
+
+    /** Returns whether there is a request, and the writer has closed the segments that it covers. */
+    private boolean isRequestClosed() {
+        return state().getRequestedOffset() > 0
+                && (state().getRequestedOffset() <= stream.endOfEnded()
+                        || stream.unended().isEmpty());
+    }
+
+    /** Returns whether there is a request, and everything in its range that may be compacted is clean. */
+    boolean isRequestServed() {
+        return isRequestClosed() && cleanOffset() >= Math.min(limit, state().getRequestedOffset());
+    }
+
+    boolean isCheckpointDue() {
+        return checkpointMillis() <= nowMillis;
+    }
+
+    private long checkpointMillis() {
+        if (state().getCheckpointOffset() > state().getHorizon()) {
+            return state().getCheckpointMs() + policy().tombstoneRetention().toMillis();
+        }
+        return state().getCleanOffset() > state().getCheckpointOffset() ? nowMillis : NEVER;
+    }
+
+    private long lagMaxMillis() {
+        return policy().lagMax().isZero()
+                ? NEVER
+                : segmentsFrom(cleanOffset()).stream()
+                        .mapToLong(segment -> reachesAge(segment, policy().lagMax()))
+                        .min()
+                        .orElse(NEVER);
+    }
+
+    /** Returns the next time at which the plan changes by itself, or {@link #NEVER}. */
+    long nextChangeMillis() {
+        LongStream eligible = stream.segments().stream()
+                .filter(segment -> segment.endOffset() > limit)
+                .mapToLong(segment -> reachesAge(segment, policy().lagMin()));
+        return LongStream.concat(eligible, LongStream.of(checkpointMillis(), lagMaxMillis()))
+                .filter(millis -> millis > nowMillis)
+                .min()
+                .orElse(NEVER);
+    }
+}

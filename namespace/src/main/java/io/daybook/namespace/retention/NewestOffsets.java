@@ -1,0 +1,84 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.seam.Entropy;
+import io.daybook.stream.record.RecordCursor;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.Arrays;
+
+/**
+ * Maps keys to their newest offsets, in one array with linear probing. A slot has 128 bits of the key's SHA-256, and the
+ * offset plus 1. A random salt keeps clients from constructing collisions. Not thread-safe.
+ */
+final class NewestOffsets {
+    static final long ABSENT = -1;
+
+    private static final int SLOT_LONGS = 3;
+    private static final int SLOTS_MAX = 1 << 29;
+    private static final int SALT_BYTES = 16;
+    private static final int DIGEST_BYTES = 32;
+
+    private final MessageDigest sha256;
+    private final ByteBuffer digest = ByteBuffer.allocate(DIGEST_BYTES);
+    private final long[] slots;
+    // The salt, followed by the current key.
+    private byte[] input = new byte[SALT_BYTES];
+    private long free;
+
+    /** Creates a map that has at most {@code bytesMax}, and no more space than {@code keysMax} keys need. */
+    NewestOffsets(long keysMax, long bytesMax, Entropy entropy) {
+        long affordable = Math.min(SLOTS_MAX, bytesMax / (SLOT_LONGS * Long.BYTES));
+        int count = (int) Math.max(2, keysMax < affordable / 2 ? 2 * keysMax : affordable);
+        this.slots = new long[count * SLOT_LONGS];
+        this.free = 3L * count / 4;
+        entropy.nextBytes(input);
+        try {
+            this.sha256 = MessageDigest.getInstance("SHA-256");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("the JDK has no SHA-256", e);
+        }
+    }
+
+    /** Maps the key of the current record to its offset. Returns false if the key is new and the map is full. */
+    boolean put(RecordCursor record) {
+        int slot = find(record);
+        if (slots[slot + 2] == 0) {
+            if (free == 0) {
+                return false;
+            }
+            free--;
+            slots[slot] = digest.getLong(0);
+            slots[slot + 1] = digest.getLong(Long.BYTES);
+        }
+        slots[slot + 2] = record.offset() + 1;
+        return true;
+    }
+
+    /** Returns the offset for the key of the current record, or {@link #ABSENT}. */
+    long get(RecordCursor record) {
+        return slots[find(record) + 2] - 1;
+    }
+
+    /** Returns the index of the key's slot, or of the empty slot that it would get. */
+    private int find(RecordCursor record) {
+        int length = SALT_BYTES + record.keyLength();
+        if (input.length < length) {
+            input = Arrays.copyOf(input, Math.max(length, 2 * input.length));
+        }
+        record.copy(record.keyIndex(), record.keyLength(), input, SALT_BYTES);
+        sha256.update(input, 0, length);
+        try {
+            sha256.digest(digest.array(), 0, DIGEST_BYTES);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("cannot compute a SHA-256", e);
+        }
+        long high = digest.getLong(0);
+        long low = digest.getLong(Long.BYTES);
+        int slot = Math.floorMod(high, slots.length / SLOT_LONGS) * SLOT_LONGS;
+        while (slots[slot + 2] != 0 && (slots[slot] != high || slots[slot + 1] != low)) {
+            slot = slot + SLOT_LONGS == slots.length ? 0 : slot + SLOT_LONGS;
+        }
+        return slot;
+    }
+}

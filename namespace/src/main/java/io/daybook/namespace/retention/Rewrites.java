@@ -1,0 +1,213 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.Replacement;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.record.proto.ReplacementUse;
+import io.daybook.stream.writer.RewriteScan;
+import io.daybook.stream.writer.SegmentRewriter;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/**
+ * What the merges and compaction passes of one worker share: its id in the rewrite slots of streams, and its rate limit.
+ *
+ * <p>Thread safety: confined to the worker's loop, except {@link #setRate} and {@link #close}.
+ */
+final class Rewrites {
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+
+    private final String worker;
+    private final String namespace;
+    private final StreamMetadataStore streams;
+    private final LedgerClient ledgers;
+    private final RestoreGuard restore;
+    private final JanitorConfig config;
+    private final ClusterClock clock;
+    private final Loop loop;
+    private final Set<StreamId> busy = new LinkedHashSet<>();
+
+    /** The streams whose rewrite slot may still name this worker. Another worker may have their bucket by now. */
+    private final Set<StreamId> unfinished = new LinkedHashSet<>();
+
+    private long pacedUntilNanos;
+    private volatile long bytesPerSecond = RewriteLimits.DEFAULT.rate().bytes();
+    private volatile boolean closed;
+
+    Rewrites(
+            String worker,
+            String namespace,
+            StreamMetadataStore streams,
+            LedgerClient ledgers,
+            RestoreGuard restore,
+            JanitorConfig config,
+            ClusterClock clock,
+            Loop loop) {
+        this.worker = worker;
+        this.namespace = namespace;
+        this.streams = streams;
+        this.ledgers = ledgers;
+        this.restore = restore;
+        this.config = config;
+        this.clock = clock;
+        this.loop = loop;
+        this.pacedUntilNanos = loop.clock().nanos();
+    }
+
+    void setRate(DataSize rate) {
+        bytesPerSecond = rate.bytes();
+    }
+
+    /** Fails the rewrites in flight at their next read. */
+    void close() {
+        closed = true;
+    }
+
+    /** Returns whether rendezvous hashing assigns a bucket of streams to this worker. */
+    boolean owns(String bucket, List<String> workers) {
+        return workers.stream()
+                .min(Comparator.comparingLong(each -> ProducerSequence.idOf(each + " " + bucket)))
+                .filter(worker::equals)
+                .isPresent();
+    }
+
+    /** Returns the time before which a segment must have been closed, so that no writer resolves an append by its epoch any more. */
+    long settledBeforeMillis() {
+        return clock.earliestMillis() - config.fencedDeleteDelay().toMillis();
+    }
+
+    static boolean canStart(StreamMetadata stream, int segments) {
+        return stream.state() != StreamMetadata.LifeState.DELETING
+                && stream.rewriteLedger() == null
+                && StreamMaintenance.canRewrite(stream, segments);
+    }
+
+    /** Runs {@code work}, unless this worker is already busy with the stream. */
+    Promise<Void> unlessBusy(StreamId stream, Supplier<Promise<Void>> work) {
+        return busy.add(stream)
+                ? Async.on(loop, work).whenComplete((done, failure) -> busy.remove(stream))
+                : loop.completed(null);
+    }
+
+    RewriteScan scan(LongFunction<Promise<Void>> pace) {
+        return new RewriteScan(ledgers, pace, loop);
+    }
+
+    SegmentRewriter rewriter(
+            StreamMetadataHandle handle,
+            StreamMetadata stream,
+            List<SegmentInfo> run,
+            ReplacementUse use,
+            LongFunction<Promise<Void>> pace) {
+        return new SegmentRewriter(
+                namespace,
+                new Replacement(config.mutations(), stream, run, use, worker),
+                handle,
+                ledgers,
+                pace,
+                clock,
+                loop);
+    }
+
+    /** Runs a rewrite, except during a restore. A failed one is cancelled at once if possible, because it keeps the janitor from trimming the stream. */
+    Promise<StreamMetadata> attempt(StreamMetadata stream, Supplier<Promise<StreamMetadata>> rewrite) {
+        return restore.unlessRestoring(
+                stream,
+                () -> {
+                    unfinished.add(stream.id());
+                    return rewrite.get()
+                            .thenApply(after -> {
+                                unfinished.remove(stream.id());
+                                return after;
+                            })
+                            .recoverWith(
+                                    Exception.class,
+                                    failure -> cancel(stream.id()).thenCompose(cancelled -> loop.failed(failure)));
+                },
+                loop);
+    }
+
+    boolean holdsSlot(StreamMetadata stream) {
+        return worker.equals(stream.rewriteWorker());
+    }
+
+    Promise<Void> cancelUnfinished() {
+        return Async.forEach(loop, List.copyOf(unfinished), 1, stream -> unlessBusy(stream, () -> cancel(stream)));
+    }
+
+    /** Frees the stream's rewrite slot if it names this worker. */
+    Promise<Void> cancel(StreamId stream) {
+        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
+        return restore.unlessRestoring(
+                () -> read(handle)
+                        .thenCompose(latest -> {
+                            LedgerId copy = latest.rewriteLedger();
+                            return copy == null || !holdsSlot(latest)
+                                    ? loop.completed(latest)
+                                    : change(handle, config.mutations().cancelRewrite(copy, clock.latestMillis()));
+                        })
+                        .thenRun(() -> {})
+                        .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
+                        .thenRun(() -> unfinished.remove(stream)),
+                loop);
+    }
+
+    /** Returns a handle that refuses changes in a later session, because a restore may have given the offsets to other records by then. */
+    StreamMetadataHandle handleInSession(StreamId stream) {
+        long session = streams.sessionId();
+        return new StreamMetadataHandle(
+                streams,
+                stream,
+                (next, version) -> streams.sessionId() == session
+                        ? streams.replace(next, version, loop)
+                        : loop.failed(new StreamException.Unavailable(
+                                StreamException.Outcome.NOT_APPLIED,
+                                "the session with the metadata store has ended",
+                                null)),
+                loop);
+    }
+
+    Promise<StreamMetadata> read(StreamMetadataHandle handle) {
+        return handle.read(Deadline.after(clock, METADATA_TIMEOUT));
+    }
+
+    Promise<StreamMetadata> change(StreamMetadataHandle handle, Mutation mutation) {
+        return handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
+    }
+
+    /** Completes when the worker may continue after reading {@code bytes}. The time since the previous read counts. */
+    Promise<Void> pace(long bytes) {
+        if (closed) {
+            return loop.failed(
+                    new StreamException.Closed(StreamException.Outcome.NOT_APPLIED, "the rewrite worker has stopped"));
+        }
+        long now = loop.clock().nanos();
+        long delay = Math.max(
+                0,
+                pacedUntilNanos
+                        - now
+                        + Duration.ofSeconds(bytes).dividedBy(bytesPerSecond).toNanos());
+        pacedUntilNanos = now + delay;
+        return Async.delay(loop, Duration.ofNanos(delay));
+    }
+}

@@ -1,0 +1,19 @@
+package io.daybook.stream;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far a stream is compacted.
+ *
+ * @param cleanOffset the offset below which each key occurs at most once
+ * @param uncompactedBytes the stored size of the closed segments from that offset on
+ * @param requested whether a {@linkplain LogStream#requestCompaction request} is pending
+ * @param passPercent the estimated progress of the current pass, which is reported only while a request is pending
+ * @param failure why the last pass failed, or null if it did not. A new request clears it.
+ */
+public record CompactionStatus(
+        long cleanOffset,
+        long uncompactedBytes,
+        boolean requested,
+        int passPercent,
+        @Nullable String failure) {}

@@ -1,0 +1,163 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.proto.CompactionRecord;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes the progress of key compaction in a stream's metadata. The fields are described in
+ * docs/internals/formats/stream-metadata.md.
+ *
+ * @hidden
+ */
+@Internal
+public final class CompactionState {
+    private static final int FAILURE_CHARS_MAX = 500;
+
+    private CompactionState() {}
+
+    /** Returns whether the stream has holes, or can get them at any time. */
+    public static boolean mayHaveHoles(StreamMetadata stream) {
+        return StreamFeature.COMPACTION.isSetIn(stream)
+                && (stream.config().compaction().enabled()
+                        || stream.segments().stream()
+                                .anyMatch(segment ->
+                                        segment.lineage().compacted() && segment.endOffset() > stream.head()));
+    }
+
+    /** Returns the failure of a reader that does not accept holes. */
+    public static StreamException holesNotAccepted(String stream) {
+        return new StreamException.Unsupported(
+                "stream %s is compacted, so its offsets have holes; read it with ReaderOptions.skipping(Gap.Reason.REMOVED), with REMOVED in the gRPC field skip, or with skip=removed over HTTP"
+                        .formatted(stream),
+                null);
+    }
+
+    /** Returns the offset at which the next pass starts to map keys. */
+    public static long cleanOffset(StreamMetadata stream) {
+        return Math.max(stream.head(), stream.stored().getCompaction().getCleanOffset());
+    }
+
+    /** Estimates the stored size of a range of offsets, as far as closed segments have them. */
+    public static long bytesBetween(StreamMetadata stream, long from, long to) {
+        long bytes = 0;
+        for (SegmentInfo segment : stream.segments()) {
+            long overlap = Math.min(to, segment.endOffset()) - Math.max(from, segment.startOffset());
+            if (overlap > 0) {
+                bytes += (long) Math.ceil(
+                        (double) overlap / (segment.endOffset() - segment.startOffset()) * segment.recordBytes());
+            }
+        }
+        return bytes;
+    }
+
+    /** Returns null unless the stream {@linkplain #mayHaveHoles may have holes}. */
+    public static @Nullable CompactionStatus describe(StreamMetadata stream) {
+        if (!mayHaveHoles(stream)) {
+            return null;
+        }
+        CompactionRecord state = stream.stored().getCompaction();
+        boolean enabled = stream.config().compaction().enabled();
+        long clean = cleanOffset(stream);
+        return new CompactionStatus(
+                clean,
+                bytesBetween(stream, clean, Long.MAX_VALUE),
+                enabled && state.getRequestedOffset() > 0,
+                state.getPassPercent(),
+                enabled && state.getFailures() > 0 ? state.getFailure() : null);
+    }
+
+    /** Requests compaction up to {@code tail}, and ends the backoff after a failure. */
+    public static Mutation request(long tail) {
+        return change(
+                "request-compaction",
+                state -> withoutFailure(state).setRequestedOffset(Math.max(state.getRequestedOffset(), tail)));
+    }
+
+    /** Ends the request that {@code seen} has, unless it has been extended. */
+    public static Mutation endRequest(StreamMetadata seen) {
+        long requested = seen.stored().getCompaction().getRequestedOffset();
+        return change(
+                "end-compaction-request",
+                state -> state.getRequestedOffset() == requested ? state.clearRequestedOffset() : state);
+    }
+
+    /** Makes passes due until they have reached {@code limit}, unless an earlier limit is still to be reached. */
+    public static Mutation beginPass(long limit) {
+        return change(
+                "begin-compaction",
+                state -> state.clearPassPercent()
+                        .setPassLimit(state.getPassLimit() > state.getCleanOffset() ? state.getPassLimit() : limit));
+    }
+
+    public static Mutation reportProgress(int percent) {
+        return change("report-compaction", state -> state.setPassPercent(percent));
+    }
+
+    /** Records that all segments before {@code clean} have been replaced. */
+    public static Mutation endPass(long clean) {
+        return change(
+                "end-compaction",
+                state -> withoutFailure(state)
+                        .clearPassPercent()
+                        .setCleanOffset(Math.max(state.getCleanOffset(), clean)));
+    }
+
+    /** Records the failure of a pass that has started from {@code seen}. */
+    public static Mutation failPass(StreamMetadata seen, String message, long nowMillis) {
+        String failure = message.codePoints()
+                .limit(FAILURE_CHARS_MAX)
+                .mapToObj(Character::toString)
+                .collect(Collectors.joining());
+        int failures = seen.stored().getCompaction().getFailures() + 1;
+        return change(
+                "fail-compaction",
+                state -> state.clearPassPercent()
+                        .setFailure(failure)
+                        .setFailures(failures)
+                        .setFailedMs(nowMillis));
+    }
+
+    /**
+     * Turns the checkpoint of {@code seen} into the tombstone horizon, and its clean offset into the next checkpoint.
+     *
+     * @param nowMillis an upper bound of the time at which {@code seen} was read
+     */
+    public static Mutation advanceCheckpoint(StreamMetadata seen, long nowMillis) {
+        CompactionRecord before = seen.stored().getCompaction();
+        Mutation advance = change(
+                "advance-compaction-checkpoint",
+                state -> state.getCheckpointOffset() != before.getCheckpointOffset()
+                                || state.getCleanOffset() < before.getCleanOffset()
+                        ? state
+                        : state.setHorizon(before.getCheckpointOffset())
+                                .setCheckpointOffset(before.getCleanOffset())
+                                .setCheckpointMs(nowMillis));
+        return new UpkeepMutations.MaintenanceMutation(
+                advance.name(),
+                current -> !current.config().compaction().equals(seen.config().compaction()) || advance.done(current),
+                advance::apply);
+    }
+
+    private static CompactionRecord.Builder withoutFailure(CompactionRecord.Builder state) {
+        return state.clearFailure().clearFailures().clearFailedMs();
+    }
+
+    /** Returns a mutation that applies an idempotent change, unless the stream is held. */
+    private static Mutation change(String name, UnaryOperator<CompactionRecord.Builder> change) {
+        Function<StreamMetadata, CompactionRecord> changed = current ->
+                change.apply(current.stored().getCompaction().toBuilder()).build();
+        return new UpkeepMutations.MaintenanceMutation(
+                name,
+                current -> RestoreMutations.isHeld(current)
+                        || changed.apply(current).equals(current.stored().getCompaction()),
+                current -> current.with(next -> next.stored = next.stored.toBuilder()
+                        .setCompaction(changed.apply(current))
+                        .build()));
+    }
+}
