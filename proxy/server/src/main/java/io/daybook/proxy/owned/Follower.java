@@ -7,16 +7,21 @@ import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.record.SparseBatchBuilder;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -57,6 +62,8 @@ final class Follower implements StreamReader {
     private boolean idleCheckScheduled;
     private long openedNanos;
     private long lastUsedNanos;
+    // The end of the last stored batch that was delivered, or -1.
+    private long batchEnd = -1;
 
     private TailShard.@Nullable FollowedStream joined;
     private Runnable stopPrefetching = () -> {};
@@ -147,7 +154,14 @@ final class Follower implements StreamReader {
     }
 
     /** Completes {@code read} with {@code records}, which end before {@code end}, or waits for memory. */
-    private void deliver(Read read, Records records, long end) {
+    private void deliver(Read read, Records found, long end) {
+        Records records;
+        try {
+            records = withoutOverlap(found);
+        } catch (StreamException unreadable) {
+            fail(read, unreadable);
+            return;
+        }
         if (responseMemory != null) {
             long bytes = responseMemory.bytes(records);
             if (!responseMemory.reservation().tryResize(bytes)) {
@@ -157,6 +171,7 @@ final class Follower implements StreamReader {
         }
         undelivered = null;
         offset = end;
+        batchEnd = records.batches().isEmpty() ? batchEnd : end;
         if (closeReason == null && followed().failure() == null) {
             knownTail = Math.max(offset, sharedTail().end());
         }
@@ -167,6 +182,19 @@ final class Follower implements StreamReader {
             tails.delivered(records);
         }
         complete(read, records);
+    }
+
+    /** Compaction moves the boundaries of batches, so the first batch from another source can repeat records. */
+    private Records withoutOverlap(Records records) {
+        if (batchEnd != offset
+                || records.batches().isEmpty()
+                || records.batches().get(0).firstOffset() >= offset
+                || !options.skipped().contains(Gap.Reason.REMOVED)) {
+            return records;
+        }
+        List<StoredBatch> batches = new ArrayList<>(records.batches());
+        batches.set(0, SparseBatchBuilder.suffix(batches.get(0), offset));
+        return new Records(List.of(), records.endOfStream(), records.gaps(), batches);
     }
 
     private void awaitResponseMemory(Read read, Reservation reservation, long bytes) {

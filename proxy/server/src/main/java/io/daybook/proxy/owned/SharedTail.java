@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
@@ -11,6 +12,8 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.record.RecordFormat;
+import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * A buffer of the newest records of one stream. One reader fills the buffer, and all followers of the stream share it.
  * The buffer starts at the offset that was the tail when the first follower arrived. A follower whose position is
  * before the buffer uses a private reader until it has caught up.
+ *
+ * <p>The buffer never has holes, so it can serve followers that do not accept them. If key compaction overtakes the
+ * reader, the shared tail ends, and each follower continues with a private reader that has its own options.
  *
  * <p>Thread safety: confined to one loop, except {@link #head} and {@link #end()}.
  */
@@ -85,7 +91,8 @@ final class SharedTail {
         this.onEnd = onEnd;
         this.loop = loop;
         this.onSizeChange = onSizeChange;
-        loop.<StreamReader>adopt(stream.openReader(StartPosition.tail(), ReaderOptions.DEFAULT.withStored(stored)))
+        ReaderOptions options = ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(stored);
+        loop.<StreamReader>adopt(stream.openReader(StartPosition.tail(), options))
                 .onComplete(this::onOpened, failure -> end(null));
     }
 
@@ -106,7 +113,7 @@ final class SharedTail {
     }
 
     private void onRecords(StreamReader from, Records records) {
-        if (closed || !records.gaps().isEmpty()) {
+        if (closed || !records.gaps().isEmpty() || hasHoles(records)) {
             end(null);
             return;
         }
@@ -117,6 +124,15 @@ final class SharedTail {
         } else {
             read(from);
         }
+    }
+
+    private boolean hasHoles(Records records) {
+        for (StoredBatch batch : records.batches()) {
+            if (RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes())).sparse()) {
+                return true;
+            }
+        }
+        return records.batches().isEmpty() && records.endOffset(next) != next + records.size();
     }
 
     /**

@@ -108,7 +108,7 @@ public final class StreamRequests {
             case OFFSET -> CompletableFuture.completedFuture(before.value());
             case TIME -> stream.truncationOffset(before.value(), clientMillis);
             case HEAD, TOKEN, TAIL, LAST, TXID, EXACT_TXID, EVENT_TIME, CURSOR ->
-                stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+                stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED))
                         .thenApply(reader -> {
                             try (reader) {
                                 return reader.offset();

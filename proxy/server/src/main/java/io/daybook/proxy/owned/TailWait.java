@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -20,7 +21,8 @@ public final class TailWait {
     public static final Duration CONFIRMATION_DELAY = Duration.ofMillis(200);
 
     /** The options of a reader that is used only for waiting, and so does not need to decode records. */
-    public static final ReaderOptions WAIT_ONLY_OPTIONS = ReaderOptions.DEFAULT.withStored(true);
+    public static final ReaderOptions WAIT_ONLY_OPTIONS =
+            ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true);
 
     private TailWait() {}
 

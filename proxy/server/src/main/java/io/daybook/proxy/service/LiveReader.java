@@ -2,8 +2,10 @@ package io.daybook.proxy.service;
 
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StreamReader;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 
@@ -62,6 +64,16 @@ public final class LiveReader implements AutoCloseable {
     }
 
     private Page page(Records records) {
+        List<ReadRecord> all = records.records();
+        int count = all.size();
+        // With holes, a limit on the number of records does not limit their offsets.
+        while (count > 0 && all.get(count - 1).offset() >= until) {
+            count--;
+        }
+        if (count < all.size()) {
+            Records wanted = new Records(all.subList(0, count), false, records.gaps());
+            return new Page(reader.stream(), wanted, all.get(count).offset(), SharedTails.tail(reader));
+        }
         return new Page(reader.stream(), records, reader.offset(), SharedTails.tail(reader));
     }
 

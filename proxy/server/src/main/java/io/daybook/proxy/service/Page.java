@@ -4,7 +4,7 @@ import io.daybook.stream.Records;
 import io.daybook.stream.StreamId;
 
 /**
- * Consecutive records of a stream.
+ * The records in a range of offsets.
  *
  * @param stream the stream that was read
  * @param records the records, possibly none

@@ -6,6 +6,7 @@ import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
@@ -131,7 +132,7 @@ public final class ReadOperations {
                 cleanup -> startAt(
                         stream,
                         position,
-                        view -> view.openReader(position, ReaderOptions.DEFAULT).thenApply(reader -> {
+                        view -> view.openReader(position, ReaderOptions.skipping(Gap.Reason.REMOVED)).thenApply(reader -> {
                             try (reader) {
                                 return reader.position();
                             }
