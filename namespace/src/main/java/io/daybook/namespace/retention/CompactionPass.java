@@ -6,6 +6,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.time.Deadline;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.Lineage;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -42,6 +43,7 @@ final class CompactionPass {
     private long replacedPosition;
     private long firstTombstone;
     private long removed;
+    private boolean interrupted;
     private Deadline nextReport;
 
     /** @param handle must refuse changes if a restore may have invalidated {@code plan} */
@@ -76,7 +78,10 @@ final class CompactionPass {
                         hasSpace,
                         segment -> scan.forEachBatch(before.id(), segment, hasSpace, this::mapKeys)))
                 .thenCompose(mapped -> rewrites.read(handle))
-                .thenCompose(latest -> replaceFrom(latest, latest.head()));
+                .thenCompose(latest -> replaceFrom(latest, latest.head()))
+                .recoverWith(
+                        StreamException.Closed.class,
+                        closed -> interrupted ? loop.completed(false) : loop.failed(closed));
     }
 
     private Promise<Void> mapKeys(RecordCursor records) {
@@ -96,9 +101,7 @@ final class CompactionPass {
         if (run.isEmpty()) {
             return rewrites.change(handle, CompactionState.endPass(mappedEnd)).thenApply(ended -> true);
         }
-        if (!stream.config().compaction().equals(before.config().compaction())
-                || !stream.config().retention().equals(before.config().retention())
-                || !Rewrites.canStart(stream, run.size())) {
+        if (!isWanted(stream) || !Rewrites.canStart(stream, run.size())) {
             return loop.completed(false);
         }
         long end = run.get(run.size() - 1).endOffset();
@@ -121,6 +124,12 @@ final class CompactionPass {
                 });
     }
 
+    private boolean isWanted(StreamMetadata stream) {
+        return stream.state() != StreamMetadata.LifeState.DELETING
+                && stream.config().compaction().equals(before.config().compaction())
+                && stream.config().retention().equals(before.config().retention());
+    }
+
     private boolean keep(RecordCursor record) {
         long offset = record.offset();
         replacedPosition = offset;
@@ -140,7 +149,7 @@ final class CompactionPass {
         return true;
     }
 
-    /** Limits the rate. Also reports the progress, but only to a request, because each change of the metadata wakes the readers. */
+    /** Limits the rate, and ends a pass that can no longer commit. Also reports the progress, but only to a request, because each change of the metadata wakes the readers. */
     private Promise<Void> pace(long bytes) {
         Promise<Void> paced = rewrites.pace(bytes);
         if (!nextReport.expired(loop.clock())) {
@@ -148,9 +157,16 @@ final class CompactionPass {
         }
         nextReport = Deadline.after(loop.clock(), PROGRESS_INTERVAL);
         return paced.thenCompose(done -> rewrites.read(handle))
-                .thenCompose(latest -> latest.stored().getCompaction().getRequestedOffset() == 0
-                        ? loop.completed(latest)
-                        : rewrites.change(handle, CompactionState.reportProgress(percent())))
+                .thenApply(latest -> {
+                    interrupted |= !isWanted(latest);
+                    return latest;
+                })
+                .thenCompose(latest -> interrupted
+                        ? loop.<StreamMetadata>failed(new StreamException.Closed(
+                                StreamException.Outcome.NOT_APPLIED, "the stream has changed"))
+                        : latest.stored().getCompaction().getRequestedOffset() == 0
+                                ? loop.completed(latest)
+                                : rewrites.change(handle, CompactionState.reportProgress(percent())))
                 .thenRun(() -> {});
     }
 

@@ -5,6 +5,7 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -26,6 +27,11 @@ public final class BatchTargets {
         for (Codec codec : Codec.values()) {
             for (boolean applicationTxids : new boolean[] {false, true}) {
                 samples.add(toBytes(batch(applicationTxids).seal(STAMP, codec)));
+                SparseBatchBuilder sparse = new SparseBatchBuilder(3, 5, codec, 1 << 10);
+                sparse.add(
+                        RecordCursor.of(new StoredBatch(5, 12, samples.get(samples.size() - 1))),
+                        record -> record.offset() % 3 > 0);
+                samples.add(toBytes(sparse.finish().get(0)));
             }
             OpenBatch timed = new OpenBatch(ByteBufAllocator.DEFAULT, 5, false, true, false, 256);
             timedRecords().forEach(timed::add);
@@ -138,7 +144,7 @@ public final class BatchTargets {
                 return;
             }
             List<ReadRecord> records = batch.records(header.baseOffset());
-            if (records.size() != header.recordCount()) {
+            if (header.sparse() ? records.size() > header.recordCount() : records.size() != header.recordCount()) {
                 throw new AssertionError("%d records of %d".formatted(records.size(), header.recordCount()));
             }
         } finally {
