@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
@@ -143,16 +144,21 @@ class KeyCompactionRateTest {
     /** Appends at fixed times, and measures from those. */
     private double p99Millis(long intervalNanos) {
         List<CompletableFuture<Long>> latencies = new ArrayList<>();
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try (LogWriter writer = daybook.openWriter("load")) {
             writer.append("start");
             long start = System.nanoTime();
             for (long elapsed = 0; elapsed < TimeUnit.SECONDS.toNanos(15); elapsed += intervalNanos) {
                 long due = start + elapsed;
-                List<LogRecord> records = records(0);
-                LockSupport.parkNanos(due - System.nanoTime());
-                latencies.add(writer.appendAsync(records, AppendOptions.DEFAULT)
+                latencies.add(CompletableFuture.supplyAsync(
+                                () -> records(0),
+                                task -> timer.schedule(task, due - System.nanoTime(), TimeUnit.NANOSECONDS))
+                        .thenCompose(records -> writer.appendAsync(records, AppendOptions.DEFAULT))
                         .thenApply(result -> System.nanoTime() - due));
             }
+            latencies.forEach(CompletableFuture::join);
+        } finally {
+            timer.shutdownNow();
         }
         return latencies.stream().map(CompletableFuture::join).sorted().toList().get(latencies.size() * 99 / 100) / 1e6;
     }

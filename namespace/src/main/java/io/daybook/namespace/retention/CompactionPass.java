@@ -70,7 +70,7 @@ final class CompactionPass {
     Promise<Boolean> run() {
         RewriteScan scan = rewrites.scan(this::pace);
         BooleanSupplier hasSpace = () -> mappedEnd == plan.limit();
-        return rewrites.change(handle, CompactionState.beginPass(plan.limit()))
+        return rewrites.change(handle, CompactionState.beginPass(start, plan.limit()))
                 .thenCompose(begun -> Async.forEachWhile(
                         loop,
                         plan.segmentsFrom(start),
@@ -96,8 +96,7 @@ final class CompactionPass {
     }
 
     private Promise<Boolean> replaceFrom(StreamMetadata stream, long position) {
-        List<SegmentInfo> run = MergePlan.nextToCompact(
-                stream, Math.max(position, stream.head()), mappedEnd, rewrites.settledBeforeMillis());
+        List<SegmentInfo> run = nextRun(stream, position);
         if (run.isEmpty()) {
             return rewrites.change(handle, CompactionState.endPass(mappedEnd)).thenApply(ended -> true);
         }
@@ -120,8 +119,28 @@ final class CompactionPass {
                             end - 1,
                             stream.name(),
                             stream.id());
-                    return replaceFrom(after, end);
+                    return awaitGarbageSpace(after, end, Deadline.after(loop.clock(), rewrites.collectionTime()))
+                            .thenCompose(latest -> replaceFrom(latest, end));
                 });
+    }
+
+    /** A pass over more segments than the garbage list can take would never finish if it started again instead of waiting. */
+    private Promise<StreamMetadata> awaitGarbageSpace(StreamMetadata stream, long position, Deadline deadline) {
+        int segments = nextRun(stream, position).size();
+        return segments == 0
+                        || Rewrites.canStart(stream, segments)
+                        || !isWanted(stream)
+                        || deadline.expired(loop.clock())
+                ? loop.completed(stream)
+                : Async.delay(loop, PROGRESS_INTERVAL)
+                        .thenCompose(waited -> rewrites.pace(0))
+                        .thenCompose(open -> rewrites.read(handle))
+                        .thenCompose(latest -> awaitGarbageSpace(latest, position, deadline));
+    }
+
+    private List<SegmentInfo> nextRun(StreamMetadata stream, long position) {
+        return MergePlan.nextToCompact(
+                stream, Math.max(position, stream.head()), mappedEnd, rewrites.settledBeforeMillis());
     }
 
     private boolean isWanted(StreamMetadata stream) {

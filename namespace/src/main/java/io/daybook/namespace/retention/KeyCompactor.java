@@ -198,9 +198,7 @@ final class KeyCompactor {
         if (passDue && mayStart(plan) && queue.add(id)) {
             passes.trigger();
         }
-        Mutation change = plan.isCheckpointDue()
-                ? CompactionState.advanceCheckpoint(stream, clock.latestMillis())
-                : plan.isRequestServed() ? CompactionState.endRequest(stream) : null;
+        Mutation change = dueChange(plan, passDue);
         // No event reports the movement of a cursor, or the end of a restore or a backoff.
         boolean polls = passDue
                 || change != null
@@ -210,6 +208,17 @@ final class KeyCompactor {
         return change == null
                 ? loop.completed(null)
                 : restore.unlessRestoring(() -> rewrites.change(handle, change).thenRun(() -> {}), loop);
+    }
+
+    private @Nullable Mutation dueChange(CompactionPlan plan, boolean passDue) {
+        StreamMetadata stream = plan.stream();
+        if (plan.isCheckpointDue()) {
+            return CompactionState.advanceCheckpoint(stream, clock.latestMillis());
+        }
+        if (plan.isRequestServed()) {
+            return CompactionState.endRequest(stream);
+        }
+        return !passDue && stream.stored().getCompaction().getFailures() > 0 ? CompactionState.clearFailure() : null;
     }
 
     private boolean mayStart(CompactionPlan plan) {

@@ -103,14 +103,12 @@ final class MergePlan {
         return List.copyOf(run);
     }
 
-    /** A recently fenced writer resolves its appends by the end of its epoch. If it has stored nothing, that epoch has no segment. */
+    /** A recently fenced writer resolves its appends by the end of its epoch. If its last segment was empty, that segment is missing. */
     private static boolean mayJoin(SegmentInfo first, SegmentInfo second, long closedBeforeMillis) {
         long epochs = second.firstEpoch() - first.epoch();
-        boolean fenced = epochs > 1 || (epochs == 1 && first.closedByRecovery());
-        long takeoverMillis = epochs == 1
-                ? first.closedMillis()
-                : second.lineage().isMerged() ? second.startTimestamp() : second.createdMillis();
-        return hasTrueTimes(first) && hasTrueTimes(second) && (!fenced || takeoverMillis < closedBeforeMillis);
+        boolean fenced =
+                epochs > 1 || (epochs == 1 && (first.closedByRecovery() || second.firstSeq() > first.seq() + 1));
+        return hasTrueTimes(first) && hasTrueTimes(second) && (!fenced || second.createdMillis() < closedBeforeMillis);
     }
 
     private static long runBytesMax(StreamMetadata stream) {

@@ -96,6 +96,11 @@ final class Rewrites {
         return clock.earliestMillis() - config.fencedDeleteDelay().toMillis();
     }
 
+    /** Returns how long the janitor should need at most to delete a replaced ledger. */
+    Duration collectionTime() {
+        return config.readGrace().plus(config.interval().multipliedBy(2)).plus(METADATA_TIMEOUT);
+    }
+
     static boolean canStart(StreamMetadata stream, int segments) {
         return stream.state() != StreamMetadata.LifeState.DELETING
                 && stream.rewriteLedger() == null

@@ -247,6 +247,33 @@ class KeyCompactionTest {
     }
 
     @Test
+    void forgetsAFailureWhenTheDamageIsTruncated() {
+        create(COMPACTED);
+        segment("a", "a");
+        world.ledgers.lose(info().segments().get(0).ledger(), 1);
+        startJanitor();
+        assertThat(info().compaction().failure()).isNotBlank();
+
+        world.await(stream.truncate(StartPosition.tail()));
+        world.sim.runFor(ROUND);
+
+        assertThat(info().compaction().failure()).isNull();
+    }
+
+    @Test
+    void finishesAPassOverMoreSegmentsThanTheGarbageListTakes() {
+        // No run may have more than a quarter of this size, so each segment is its own run.
+        create(COMPACTED.withRetention(Retention.FOREVER.withUnread(DataSize.bytes(4))));
+        for (int i = 0; i < 1010; i++) {
+            segment("k");
+        }
+        startJanitor();
+        world.sim.runFor(Duration.ofMinutes(20));
+
+        assertThat(offsets()).containsExactly(1009L);
+    }
+
+    @Test
     void leavesFewSegmentsOfAThousandWriters() {
         create(COMPACTED);
         for (int i = 0; i < 1000; i++) {

@@ -88,11 +88,11 @@ public final class CompactionState {
     }
 
     /** Makes passes due until they have reached {@code limit}, unless an earlier limit is still to be reached. */
-    public static Mutation beginPass(long limit) {
+    public static Mutation beginPass(long start, long limit) {
         return change(
                 "begin-compaction",
                 state -> state.clearPassPercent()
-                        .setPassLimit(state.getPassLimit() > state.getCleanOffset() ? state.getPassLimit() : limit));
+                        .setPassLimit(state.getPassLimit() > start ? state.getPassLimit() : limit));
     }
 
     public static Mutation reportProgress(int percent) {
@@ -142,6 +142,10 @@ public final class CompactionState {
                 advance.name(),
                 current -> !current.config().compaction().equals(seen.config().compaction()) || advance.done(current),
                 advance::apply);
+    }
+
+    public static Mutation clearFailure() {
+        return change("clear-compaction-failure", CompactionState::withoutFailure);
     }
 
     private static CompactionRecord.Builder withoutFailure(CompactionRecord.Builder state) {
