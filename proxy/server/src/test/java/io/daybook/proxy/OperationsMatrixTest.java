@@ -15,6 +15,7 @@ import io.daybook.proxy.http.Route;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.CommandRequest;
+import io.daybook.proxy.proto.CompactRequest;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
@@ -177,6 +178,7 @@ class OperationsMatrixTest {
                 AdminGrpc.getFenceMethod(),
                 Permission.APPEND,
                 FenceRequest.newBuilder().setStream(STREAM).build());
+        row(AdminGrpc.getCompactMethod(), Permission.TRUNCATE, CompactRequest.newBuilder().setStream(STREAM).build());
         row(AdminGrpc.getSealMethod(), Permission.OWN, stream);
         row(
                 AdminGrpc.getForceCloseMethod(),
@@ -220,6 +222,7 @@ class OperationsMatrixTest {
         REQUESTS.put("GET /orders%2Fnone/records", new Row(Permission.READ, false, none));
         REQUESTS.put("POST /orders%2Fnone/records", new Row(Permission.APPEND, false, none));
         REQUESTS.put("POST /orders%2Fnone:truncate", new Row(Permission.TRUNCATE, false, none));
+        REQUESTS.put("POST /orders%2Fnone:compact", new Row(Permission.TRUNCATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:seal", new Row(Permission.OWN, false, none));
         REQUESTS.put("GET /orders%2Fnone:txids", new Row(Permission.DESCRIBE, false, none));
         REQUESTS.put("POST /orders%2Fnone:ticket", new Row(Permission.READ, false, none));

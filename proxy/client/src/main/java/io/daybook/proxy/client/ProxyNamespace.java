@@ -19,6 +19,7 @@ import io.daybook.proxy.proto.ListResponse;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -252,6 +253,10 @@ public final class ProxyNamespace extends ResolvingNamespace {
         if (requested.getProperties().getValuesCount() > 0 && !applied.hasProperties()) {
             throw new StreamException.Unsupported(
                     change + " without properties, because the proxy does not support them; upgrade the proxy", null);
+        }
+        if (requested.hasCompaction() && !applied.hasCompaction() && !requested.getCompaction().equals(Messages.of(CompactionPolicy.OFF))) {
+            throw new StreamException.Unsupported(
+                    change + " without compaction, because the proxy does not support it; upgrade the proxy", null);
         }
         if (requested.getEventTimes() && !applied.hasEventTimes()) {
             throw new StreamException.Unsupported(

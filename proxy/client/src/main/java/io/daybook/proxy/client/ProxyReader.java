@@ -7,6 +7,7 @@ import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.wire.Failures;
 import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.Gap;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
@@ -21,7 +22,9 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -95,6 +98,12 @@ final class ProxyReader implements StreamReader {
 
     private boolean queryingTail;
 
+    /** The end of the last consumed chunk. If it is after {@link #offset}, the offsets between them are a hole. */
+    private long consumedEnd;
+
+    /** The highest tail that a response has reported. */
+    private long reportedTail;
+
     private volatile long offset;
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
@@ -124,6 +133,10 @@ final class ProxyReader implements StreamReader {
     }
 
     private void connect(ProxyConnection proxy) {
+        connect(proxy, options);
+    }
+
+    private void connect(ProxyConnection proxy, ReaderOptions sent) {
         reconnect = null;
         long allowance = account.allowance();
         boolean wide = allowance >= 2 * WIDE_BYTES + 4 * lastChunkBytes;
@@ -131,14 +144,14 @@ final class ProxyReader implements StreamReader {
                 .setStream(stream.name())
                 .setId(stream.id().value())
                 .setFrom(Messages.of(nextSessionStart))
-                .addAllSkip(Messages.of(options))
+                .addAllSkip(Messages.of(sent))
                 .setStored(options.stored() || (wide && !proxyDecodes))
                 .setKafkaBodies(!options.stored());
         if (!wide) {
             int bytesMax = (int) Math.min(NARROW_PAGE_BYTES_MAX, allowance / 2);
             request.setMaxBytes(bytesMax / 2).setLimit((int) (bytesMax / 2 / ClientMemory.heapBytes(0, 0)));
         }
-        session = new Session(proxy, wide);
+        session = new Session(proxy, wide, sent.skipped().contains(Gap.Reason.REMOVED));
         session.connection.data().readSession(request.build(), session);
         account.set(heldBytes());
     }
@@ -188,6 +201,7 @@ final class ProxyReader implements StreamReader {
     private void restartAtOffset(ProxyConnection proxy) {
         cancelSession();
         discardChunks();
+        consumedEnd = offset;
         nextSessionStart = StartPosition.offsetIn(stream.id(), offset);
         endOfStream = false;
         failure = null;
@@ -270,6 +284,13 @@ final class ProxyReader implements StreamReader {
     }
 
     private void onFailure(StreamException reason, boolean renamed, Session failed) {
+        if (reason instanceof StreamException.Invalid && failed.acceptsHoles && !failed.responded) {
+            // A proxy of an earlier release rejects REMOVED, and serves only streams without holes.
+            Set<Gap.Reason> known = EnumSet.copyOf(options.skipped());
+            known.remove(Gap.Reason.REMOVED);
+            connect(failed.proxy, options.withSkipped(known));
+            return;
+        }
         // Until a stream is recovered, another proxy can see a lower tail than the failed one has reported.
         boolean tailLags = reason instanceof StreamException.OffsetBeyondTail && opened.isDone() && !failed.responded;
         boolean retriable = renamed
@@ -317,9 +338,7 @@ final class ProxyReader implements StreamReader {
         waiting = read;
         readWhileRetrying = true;
         pageBytes = 0;
-        if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
-            connect(pool.preferredProxy());
-        }
+        connectIfDrained();
         boolean ready = !chunks.isEmpty() || endOfStream || failure != null;
         (ready ? pool.metrics().readyReads : pool.metrics().awaitedReads).increment();
         deliver();
@@ -334,6 +353,12 @@ final class ProxyReader implements StreamReader {
         });
     }
 
+    private void connectIfDrained() {
+        if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
+            connect(pool.preferredProxy());
+        }
+    }
+
     private void stopWaiting() {
         waiting = null;
         if (waitTimer != null) {
@@ -346,7 +371,9 @@ final class ProxyReader implements StreamReader {
         WaitingRead read = waiting;
         ReadChunk chunk = chunks.peek();
         StreamException reason = failure;
-        if (read == null || (chunk == null && !endOfStream && reason == null)) {
+        // A hole is reported only if no record is known to follow it.
+        boolean trailingHole = offset < consumedEnd && consumedEnd >= reportedTail;
+        if (read == null || (chunk == null && !endOfStream && reason == null && !trailingHole)) {
             return;
         }
         if (chunk != null) {
@@ -354,7 +381,13 @@ final class ProxyReader implements StreamReader {
             return;
         }
         stopWaiting();
-        if (reason == null) {
+        if (offset < consumedEnd) {
+            Gap hole = new Gap(offset, consumedEnd, Gap.Reason.REMOVED);
+            offset = hole.to();
+            if (!read.result().complete(new Records(List.of(), endOfStream, List.of(hole)))) {
+                offset = hole.from();
+            }
+        } else if (reason == null) {
             read.result().complete(new Records(List.of(), true));
         } else if (read.result().completeExceptionally(reason)) {
             failure = null;
@@ -365,11 +398,18 @@ final class ProxyReader implements StreamReader {
     private void deliver(ReadChunk chunk, WaitingRead read) {
         ReadChunk.Page page;
         try {
-            page = chunk.peek(read.maxRecords(), read.maxBytes(), account);
+            page = chunk.peek(offset, read.maxRecords(), read.maxBytes(), account);
         } catch (StreamException.Corrupt | StreamException.Unsupported unreadable) {
             // The proxy reports or skips the damaged records according to the reader's options.
             proxyDecodes = true;
             restartAtOffset(pool.preferredProxy());
+            return;
+        }
+        if (page.records().equals(Records.NONE)) {
+            // The rest of the chunk is a hole.
+            removeChunk();
+            connectIfDrained();
+            deliver();
             return;
         }
         stopWaiting();
@@ -382,9 +422,14 @@ final class ProxyReader implements StreamReader {
         pageBytes = page.heapBytes();
         chunk.consume(page);
         if (page.last()) {
-            chunks.remove();
-            pool.metrics().readAheadBytes.add(-chunk.responseBytes());
+            removeChunk();
         }
+    }
+
+    private void removeChunk() {
+        ReadChunk chunk = chunks.remove();
+        consumedEnd = chunk.next();
+        pool.metrics().readAheadBytes.add(-chunk.responseBytes());
     }
 
     @Override
@@ -436,6 +481,8 @@ final class ProxyReader implements StreamReader {
         private final String requestedName = stream.name();
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
         private final boolean wide;
+private final boolean acceptsHoles;
+private final boolean resumed = opened.isDone();
         private int requested = 1;
         private boolean responded;
         private long respondedNanos;
@@ -444,7 +491,8 @@ final class ProxyReader implements StreamReader {
         /** Whether records or a heartbeat have followed the first response. */
         private boolean delivered;
 
-        Session(ProxyConnection proxy, boolean wide) {
+        Session(ProxyConnection proxy, boolean wide, boolean acceptsHoles) {
+this.acceptsHoles = acceptsHoles;
             this.proxy = proxy;
             this.wide = wide;
             this.connection = wide ? proxy : proxy.narrow();
@@ -494,7 +542,8 @@ final class ProxyReader implements StreamReader {
                 respondedNanos = loop.clock().nanos();
             }
             requested--;
-            ReadChunk received = new ReadChunk(response, stream.id(), nextOffset, options);
+            ReadChunk received = new ReadChunk(response, stream.id(), nextOffset, options, resumed);
+reportedTail = Math.max(reportedTail, response.getTail());
             nextOffset = received.next();
             onChunk(received, this);
         }

@@ -107,6 +107,11 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
     }
 
     @Override
+    public CompletableFuture<StreamInfo> requestCompaction() {
+        return namespace.call(id(), calls::requestCompaction);
+    }
+
+    @Override
     public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
         return namespace.call(id(), () -> calls.truncationOffset(beforeMillis, callerMillis));
     }

@@ -15,6 +15,7 @@ import io.daybook.stream.memory.ClientMemory;
 import io.daybook.stream.memory.ReaderAccount;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.SparseBatchBuilder;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,6 +32,8 @@ final class ReadChunk {
     private final ArrayDeque<RecordBatch> encoded = new ArrayDeque<>();
     private final List<StoredBatch> stored = new ArrayList<>();
     private final int responseBytes;
+    private final boolean acceptsHoles;
+    private final boolean resumed;
     private List<Gap> gaps;
     private List<ReadRecord> decoded;
     private long decodedBytes;
@@ -44,8 +47,14 @@ final class ReadChunk {
     private boolean endOfStream;
     private @Nullable StreamException failure;
 
-    /** Verifies a response whose records are expected to start at {@code offset}. */
-    ReadChunk(ReadResponse response, StreamId stream, long offset, ReaderOptions options) {
+    /**
+     * Verifies a response whose records are expected to start at {@code offset}.
+     *
+     * @param resumed whether the reader has had an earlier session
+     */
+    ReadChunk(ReadResponse response, StreamId stream, long offset, ReaderOptions options, boolean resumed) {
+        this.acceptsHoles = options.skipped().contains(Gap.Reason.REMOVED);
+        this.resumed = resumed;
         Records plain = Messages.records(response);
         this.responseBytes = response.getSerializedSize();
         this.gaps = plain.gaps();
@@ -85,7 +94,9 @@ final class ReadChunk {
                     null);
         }
         if (options.stored()) {
-            stored.add(batch.stored());
+            // Compaction may have moved the boundaries of the batches since the earlier session.
+            boolean overlaps = resumed && header.sparse() && header.baseOffset() < next;
+            stored.add(overlaps ? SparseBatchBuilder.suffix(batch.stored(), next) : batch.stored());
         } else {
             encoded.add(batch);
         }
@@ -93,7 +104,7 @@ final class ReadChunk {
         timestamp = header.timestamp();
     }
 
-    /** Returns the offset after the last record. */
+    /** Returns the offset after the last record, or after the hole that follows it. */
     long next() {
         return next;
     }
@@ -133,12 +144,16 @@ final class ReadChunk {
      * A result for a read.
      *
      * @param next the offset after the page
-     * @param last whether nothing of this chunk remains after the page
+     * @param last whether no record of this chunk remains after the page
      */
     record Page(Records records, long next, long heapBytes, boolean last) {}
 
-    /** Returns the next records without consuming them. Throws Corrupt or Unsupported if they cannot be decoded. */
-    Page peek(int maxRecords, long maxBytes, ReaderAccount account) {
+    /**
+     * Returns the next records without consuming them. Throws Corrupt or Unsupported if they cannot be decoded.
+     *
+     * @param offset the reader's position, which can be in a hole before this chunk
+     */
+    Page peek(long offset, int maxRecords, long maxBytes, ReaderAccount account) {
         if (delivered == decoded.size()) {
             decodeMore(account.decodedBytesMax());
         }
@@ -152,12 +167,25 @@ final class ReadChunk {
             heapBytes += ClientMemory.heapBytes(record);
         }
         boolean last = end == decoded.size() && encoded.isEmpty();
-        Records records = new Records(decoded.subList(delivered, end), last && endOfStream, gaps, stored);
+        Records records = new Records(decoded.subList(delivered, end), false, gapsFrom(offset), stored);
+        long pageEnd = last && !acceptsHoles ? next : records.endOffset(offset);
+        if (last && endOfStream && pageEnd == next) {
+            records = new Records(records.records(), true, records.gaps(), records.batches());
+        }
         return new Page(
                 records,
-                last ? next : decoded.get(end - 1).offset() + 1,
+                pageEnd,
                 stored.isEmpty() ? heapBytes : responseBytes,
                 last);
+    }
+
+    private List<Gap> gapsFrom(long offset) {
+        if (!acceptsHoles || gaps.isEmpty() || gaps.get(0).from() <= offset) {
+            return gaps;
+        }
+        List<Gap> all = new ArrayList<>(gaps);
+        all.add(0, new Gap(offset, gaps.get(0).from(), Gap.Reason.REMOVED));
+        return all;
     }
 
     void consume(Page page) {
@@ -175,7 +203,7 @@ final class ReadChunk {
             List<ReadRecord> part = batch.records(decodedEnd, heapBytesMax - decodedBytes);
             records.addAll(part);
             decodedBytes += ClientMemory.heapBytes(part);
-            decodedEnd += part.size();
+            decodedEnd = part.isEmpty() ? batch.header().endOffset() : part.get(part.size() - 1).offset() + 1;
             if (decodedEnd == batch.header().endOffset()) {
                 encoded.remove();
             }

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Deadline;
 import io.daybook.base.time.SystemClock;
 import io.daybook.proxy.proto.CommandRequest;
+import io.daybook.proxy.proto.CompactRequest;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorList;
 import io.daybook.proxy.proto.CursorRequest;
@@ -399,6 +400,10 @@ final class StreamCalls {
         return this.<Stream>send((proxy, response) -> proxy.admin()
                         .truncate(request.toBuilder().setStream(name).build(), response))
                 .thenApply(Messages::info);
+    }
+
+    CompletableFuture<StreamInfo> requestCompaction() {
+        return this.<Stream>send((proxy, response) -> proxy.admin().compact(CompactRequest.newBuilder().setStream(name).setId(id.value()).build(), response)).thenApply(Messages::info);
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {

@@ -10,6 +10,8 @@ import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.Attempt;
 import io.daybook.proxy.proto.CommandRequest;
+import io.daybook.proxy.proto.CompactionConfig;
+import io.daybook.proxy.proto.CompactionProgress;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.Encoded;
 import io.daybook.proxy.proto.Header;
@@ -29,6 +31,8 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.PositionToken;
@@ -280,7 +284,7 @@ public final class Messages {
             case LOST -> Gap.Reason.LOST;
             case CORRUPT -> Gap.Reason.CORRUPT;
             case REMOVED -> Gap.Reason.REMOVED;
-            default -> throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST or CORRUPT");
+            default -> throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST, CORRUPT or REMOVED");
         };
     }
 
@@ -557,7 +561,42 @@ public final class Messages {
                     .setPartition(topic.partition())
                     .setPartitionCount(topic.partitionCount()));
         }
+        CompactionStatus compaction = info.compaction();
+        if (compaction != null) {
+            stream.setCompaction(progress(compaction));
+        }
         return stream.build();
+    }
+
+    private static CompactionProgress progress(CompactionStatus status) {
+        CompactionProgress.Builder progress = CompactionProgress.newBuilder()
+                .setCleanOffset(status.cleanOffset())
+                .setUncompactedBytes(status.uncompactedBytes())
+                .setRequested(status.requested())
+                .setPassPercent(status.passPercent());
+        String failure = status.failure();
+        if (failure != null) {
+            progress.setFailure(failure);
+        }
+        return progress.build();
+    }
+
+    private static CompactionStatus status(CompactionProgress progress) {
+        return new CompactionStatus(progress.getCleanOffset(), progress.getUncompactedBytes(), progress.getRequested(), progress.getPassPercent(), progress.hasFailure() ? progress.getFailure() : null);
+    }
+
+    public static CompactionConfig of(CompactionPolicy policy) {
+        return CompactionConfig.newBuilder()
+                .setEnabled(policy.enabled())
+                .setLagMin(policy.lagMin().toMillis())
+                .setLagMax(policy.lagMax().toMillis())
+                .setDirtyRatio(policy.dirtyRatio())
+                .setTombstoneRetention(policy.tombstoneRetention().toMillis())
+                .build();
+    }
+
+    private static CompactionPolicy policy(CompactionConfig config) {
+        return new CompactionPolicy(config.getEnabled(), Duration.ofMillis(config.getLagMin()), Duration.ofMillis(config.getLagMax()), config.getDirtyRatio(), Duration.ofMillis(config.getTombstoneRetention()));
     }
 
     public static StreamInfo info(Stream stream) {
@@ -584,7 +623,7 @@ public final class Messages {
                 stream.hasTopic()
                         ? new StreamInfo.TopicPartition(
                                 topic.getName(), topic.getPartition(), topic.getPartitionCount())
-                        : null);
+                        : null, stream.hasCompaction() ? status(stream.getCompaction()) : null);
     }
 
     public static Config of(StreamConfig config) {
@@ -608,7 +647,7 @@ public final class Messages {
                 .setRetentionWaitsSizeMax(retention.unreadSizeMax().bytes())
                 .setFenceRequired(config.fenceRequired())
                 .setEventTimes(config.eventTimes())
-                .setProperties(Properties.newBuilder().putAllValues(config.properties()))
+                .setProperties(Properties.newBuilder().putAllValues(config.properties())).setCompaction(of(config.compaction()))
                 .build();
     }
 
@@ -636,7 +675,7 @@ public final class Messages {
                             DataSize.bytes(config.getRetentionWaitsSizeMax())),
                     config.getFenceRequired(),
                     config.getEventTimes(),
-                    config.getProperties().getValuesMap());
+                    config.getProperties().getValuesMap(), config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF);
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

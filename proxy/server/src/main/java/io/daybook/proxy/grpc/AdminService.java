@@ -1,6 +1,7 @@
 package io.daybook.proxy.grpc;
 
 import io.daybook.proxy.proto.AdminGrpc;
+import io.daybook.proxy.proto.CompactRequest;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CreateRequest;
@@ -132,6 +133,12 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                                     clientTime);
                 },
                 Messages::of);
+    }
+
+    @Override
+    public void compact(CompactRequest request, StreamObserver<Stream> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(client, (service, caller) -> service.streams().requestCompaction(caller, stream), Messages::of);
     }
 
     @Override

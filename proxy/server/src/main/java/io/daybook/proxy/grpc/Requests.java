@@ -2,6 +2,7 @@ package io.daybook.proxy.grpc;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
+import io.daybook.proxy.proto.CompactionConfig;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorRequest;
@@ -168,8 +169,27 @@ final class Requests {
             settings.properties(config.getProperties().getValuesMap());
         }
         addZeroableSettings(config, complete, settings);
+        addCompaction(config.getCompaction(), settings);
         return settings;
     }
+
+    private static void addCompaction(CompactionConfig config, StreamSettings settings) {
+if (config.hasEnabled()) {
+settings.compact(config.getEnabled());
+}
+if (config.hasLagMin()) {
+settings.compactionLagMin(millis("lag_min", config.getLagMin()));
+}
+if (config.hasLagMax()) {
+settings.compactionLagMax(millis("lag_max", config.getLagMax()));
+}
+if (config.hasDirtyRatio()) {
+settings.compactionDirtyRatio(config.getDirtyRatio());
+}
+if (config.hasTombstoneRetention()) {
+settings.tombstoneRetention(millis("tombstone_retention", config.getTombstoneRetention()));
+}
+}
 
     private static void addZeroableSettings(Config config, boolean complete, StreamSettings settings) {
         if (complete || config.hasApplicationTxids()) {

@@ -154,6 +154,7 @@ public final class HttpApi implements HttpService {
             case UPDATE_STREAM -> streams.update(exchange, body);
             case DELETE_STREAM -> streams.delete(exchange);
             case TRUNCATE_STREAM -> streams.truncate(exchange, body);
+            case COMPACT_STREAM -> streams.compact(exchange);
             case SEAL_STREAM -> streams.seal(exchange);
             case READ_TXIDS -> streams.txids(exchange);
             case RENAME_STREAM -> streams.rename(exchange, body);

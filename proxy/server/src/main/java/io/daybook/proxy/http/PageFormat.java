@@ -51,6 +51,9 @@ final class PageFormat {
                         .append(exchange.query().integer(kept, 0));
             }
         }
+        if (exchange.query().has(Parameter.SKIP)) {
+            url.append("&skip=removed");
+        }
         return url.toString();
     }
 

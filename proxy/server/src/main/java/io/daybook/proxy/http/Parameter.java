@@ -14,6 +14,7 @@ public enum Parameter {
     FROM_EVENT_TIME("fromEventTime"),
     WAIT("wait"),
     MIN_OFFSET("minOffset"),
+    SKIP("skip"),
     LAST_EVENT_ID("lastEventId"),
     TICKET("ticket"),
     EXPECTED_OFFSET("expectedOffset"),

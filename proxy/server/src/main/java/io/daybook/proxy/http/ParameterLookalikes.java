@@ -57,7 +57,6 @@ final class ParameterLookalikes {
             "pageSize",
             "pageToken",
             "perPage",
-            "skip",
             "timeout",
             "timeoutMs",
             "waitMs",

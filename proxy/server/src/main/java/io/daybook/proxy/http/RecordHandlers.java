@@ -18,6 +18,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestMemory;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.Gap;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
@@ -39,6 +40,8 @@ final class RecordHandlers {
      * becomes readable on this proxy slightly later.
      */
     private static final Duration RECORD_WAIT = Duration.ofSeconds(1);
+
+    private static final ReaderOptions WITH_HOLES = ReaderOptions.skipping(Gap.Reason.REMOVED);
 
     private final StreamService service;
 
@@ -105,13 +108,22 @@ final class RecordHandlers {
                         Parameter.MIN_OFFSET);
         if (exchange.context().method() == HttpMethod.HEAD) {
             // For HEAD, read only to validate the stream and the position. An event stream has no Content-Length.
-            return fetch(exchange, new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ZERO, 0), memory(exchange))
+            return fetch(exchange, new PageQuery(from, options(exchange.query()), 1, Duration.ZERO, 0), memory(exchange))
                     .thenApply(page -> HttpResponse.of(EventStream.HEADERS.toBuilder()
                             .set(ApiHeaders.STREAM_ID, page.stream().toString())
                             .contentLengthUnknown()
                             .build()));
         }
-        return EventStream.open(exchange.context(), service, exchange.caller(), exchange.stream(), from);
+        return EventStream.open(exchange.context(), service, exchange.caller(), exchange.stream(), from, options(exchange.query()));
+    }
+
+    private static ReaderOptions options(Query query) {
+        String skip = query.get(Parameter.SKIP);
+        if (skip == null) {
+            return ReaderOptions.DEFAULT;
+        }
+        JsonInput.require(skip.equalsIgnoreCase("removed"), "query parameter 'skip' must be 'removed', not '%s'; to start at an offset, use from".formatted(skip));
+        return WITH_HOLES;
     }
 
     private CompletableFuture<HttpResponse> readPage(Exchange exchange, StartPosition from) {
@@ -128,7 +140,7 @@ final class RecordHandlers {
         long limit = query.integer(Parameter.LIMIT, RECORDS_DEFAULT, 1, ServiceLimits.RECORDS_MAX);
         Duration wait = query.duration(Parameter.WAIT, ServiceLimits.WAIT_MAX);
         PageQuery page =
-                new PageQuery(from, ReaderOptions.DEFAULT, limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
+                new PageQuery(from, options(query), limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
         exchange.context().setRequestTimeout(TimeoutMode.SET_FROM_NOW, ServiceLimits.readTimeout(wait));
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, page, memory)
@@ -141,10 +153,15 @@ final class RecordHandlers {
 
     CompletableFuture<HttpResponse> readOne(Exchange exchange) {
         long offset = Integers.parse("the offset in the path", exchange.target().item(), 0, Long.MAX_VALUE);
-        PageQuery query = new PageQuery(StartPosition.offset(offset), ReaderOptions.DEFAULT, 1, RECORD_WAIT, 0);
+        // A hole cannot mislead this client, so the parameter is optional.
+        options(exchange.query());
+        PageQuery query = new PageQuery(StartPosition.offset(offset), WITH_HOLES, 1, RECORD_WAIT, 0);
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, query, memory)
                 .thenApply(page -> {
+                    if (page.next() > offset && (page.records().isEmpty() || page.records().iterator().next().offset() != offset)) {
+                        return Problems.of(HttpStatus.NOT_FOUND, "REMOVED", "stream %s has no record at offset %d: key compaction has removed it".formatted(exchange.streamName(), offset));
+                    }
                     if (page.records().isEmpty()) {
                         throw new StreamException.OffsetBeyondTail(
                                 page.tail(),

@@ -24,6 +24,7 @@ import static io.daybook.proxy.http.Parameter.PREFIX;
 import static io.daybook.proxy.http.Parameter.PRODUCER;
 import static io.daybook.proxy.http.Parameter.SEQUENCE;
 import static io.daybook.proxy.http.Parameter.SINCE;
+import static io.daybook.proxy.http.Parameter.SKIP;
 import static io.daybook.proxy.http.Parameter.TICKET;
 import static io.daybook.proxy.http.Parameter.TXID;
 import static io.daybook.proxy.http.Parameter.WAIT;
@@ -62,6 +63,7 @@ public enum Route {
             List.of(ID, FENCE),
             List.of(JSON),
             List.of(JSON)),
+    COMPACT_STREAM("POST", "/v1/streams/{stream}:compact", "compact", Action.COMPACT, List.of(ID), List.of(), List.of(JSON)),
     SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID, FENCE), List.of(), List.of(JSON)),
     RENAME_STREAM(
             "POST", "/v1/streams/{stream}:rename", "rename", Action.RENAME, List.of(ID), List.of(JSON), List.of(JSON)),
@@ -90,6 +92,7 @@ public enum Route {
                     LIMIT,
                     WAIT,
                     MIN_OFFSET,
+SKIP,
                     LAST_EVENT_ID,
                     TICKET),
             List.of(),
@@ -99,7 +102,7 @@ public enum Route {
             "/v1/streams/{stream}/records/{offset}",
             "record",
             Action.READ,
-            List.of(ID),
+            List.of(ID, SKIP),
             List.of(),
             List.of(JSON, BINARY)),
     CREATE_TICKET("POST", "/v1/streams/{stream}:ticket", "ticket", Action.READ, List.of(), List.of(), List.of(JSON)),

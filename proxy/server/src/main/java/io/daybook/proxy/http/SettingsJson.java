@@ -7,6 +7,7 @@ import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
 import io.daybook.proxy.service.StreamSettings;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -35,6 +36,11 @@ final class SettingsJson {
             "retentionUnreadSize",
             "fenceRequired",
             "eventTimes",
+"compact",
+"compactionLagMin",
+"compactionLagMax",
+"compactionDirtyRatio",
+"tombstoneRetention",
             "properties");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
@@ -59,6 +65,12 @@ final class SettingsJson {
         out.writeStringField("retentionUnreadSize", retention.unreadSizeMax().toString());
         out.writeBooleanField("fenceRequired", config.fenceRequired());
         out.writeBooleanField("eventTimes", config.eventTimes());
+        CompactionPolicy compaction = config.compaction();
+        out.writeBooleanField("compact", compaction.enabled());
+        out.writeStringField("compactionLagMin", Durations.format(compaction.lagMin()));
+        out.writeStringField("compactionLagMax", Durations.format(compaction.lagMax()));
+        out.writeNumberField("compactionDirtyRatio", compaction.dirtyRatio());
+        out.writeStringField("tombstoneRetention", Durations.format(compaction.tombstoneRetention()));
         if (!config.properties().isEmpty()) {
             out.writeObjectFieldStart("properties");
             for (Map.Entry<String, String> property : config.properties().entrySet()) {
@@ -80,8 +92,8 @@ final class SettingsJson {
         ExactInteger initialOffset = new ExactInteger("initialOffset");
         for (String field = in.nextField(); field != null; field = in.nextField()) {
             try {
-                // As in JSON Merge Patch, null removes a retention limit or a property. The other settings cannot be
-                // removed.
+                // As in JSON Merge Patch, null removes a retention limit, the maximum lag or a property. The other
+                // settings cannot be removed.
                 switch (field) {
                     case "replication" -> {
                         Replication replication = Replication.parse(in.string(field));
@@ -104,6 +116,11 @@ final class SettingsJson {
                         settings.retentionWaitsSizeMax(in.isNull() ? NO_LIMIT : size(in, field));
                     case "fenceRequired" -> settings.fenceRequired(in.bool(field));
                     case "eventTimes" -> settings.eventTimes(in.bool(field));
+case "compact" -> settings.compact(in.bool(field));
+case "compactionLagMin" -> settings.compactionLagMin(duration(in, field));
+case "compactionLagMax" -> settings.compactionLagMax(in.isNull() ? Duration.ZERO : duration(in, field));
+case "compactionDirtyRatio" -> settings.compactionDirtyRatio(ratio(in, field));
+case "tombstoneRetention" -> settings.tombstoneRetention(duration(in, field));
                     case "properties" -> readProperties(in, settings);
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }
@@ -132,6 +149,14 @@ final class SettingsJson {
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
                         "'%s' is not one of %s".formatted(name, Arrays.toString(constants))));
+    }
+
+    private static double ratio(JsonInput in, String field) throws IOException {
+        String text = in.stringOrNumber(field);
+        if (!in.isNumber() && !text.matches("[01]|[01]?\\.\\d+")) {
+            throw new IllegalArgumentException("'%s' is not a number from 0 to 1".formatted(text));
+        }
+        return Double.parseDouble(text);
     }
 
     /** A size without a unit is in bytes. */

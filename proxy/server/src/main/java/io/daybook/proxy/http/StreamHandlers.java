@@ -99,6 +99,10 @@ final class StreamHandlers {
         return truncated.thenApply(StreamHandlers::describeResponse);
     }
 
+    CompletableFuture<HttpResponse> compact(Exchange exchange) {
+        return service.streams().requestCompaction(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::describeResponse);
+    }
+
     private static AppendOptions guard(Exchange exchange) {
         return AppendOptions.DEFAULT.withFence(exchange.query().integer(Parameter.FENCE, AppendOptions.NO_FENCE));
     }

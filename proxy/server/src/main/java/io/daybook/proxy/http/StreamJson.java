@@ -2,6 +2,7 @@ package io.daybook.proxy.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.daybook.proxy.service.CursorStatus;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
@@ -38,8 +39,25 @@ final class StreamJson {
                 out.writeNumberField("partitions", topic.partitionCount());
             }
         }
+        CompactionStatus compaction = info.compaction();
+        if (compaction != null) {
+            out.writeFieldName("compaction");
+            write(out, compaction);
+        }
         out.writeFieldName("settings");
         SettingsJson.write(out, info.config());
+        out.writeEndObject();
+    }
+
+    private static void write(JsonGenerator out, CompactionStatus status) throws IOException {
+        out.writeStartObject();
+        JsonBytes.writeLong(out, "cleanOffset", status.cleanOffset());
+        out.writeNumberField("uncompactedBytes", status.uncompactedBytes());
+        out.writeBooleanField("requested", status.requested());
+        out.writeNumberField("passPercent", status.passPercent());
+        if (status.failure() != null) {
+            out.writeStringField("failure", status.failure());
+        }
         out.writeEndObject();
     }
 

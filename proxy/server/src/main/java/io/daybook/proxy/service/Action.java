@@ -15,8 +15,8 @@ public enum Action {
     CREATE(Scope.STREAM, Permission.CREATE),
     DESCRIBE(Scope.STREAM, Permission.DESCRIBE),
     /**
-     * Changes a stream's settings. This also requires the permission to truncate, because a shorter retention deletes
-     * records.
+     * Changes a stream's settings. This also requires the permission to truncate, because retention and compaction
+     * delete records.
      */
     CONFIGURE(Scope.STREAM, Permission.CREATE, Permission.TRUNCATE),
     GET_DEFAULTS(Scope.NAMESPACE),
@@ -25,6 +25,7 @@ public enum Action {
     RENAME(Scope.STREAM, Permission.DELETE),
     DELETE(Scope.STREAM, Permission.DELETE),
     TRUNCATE(Scope.STREAM, Permission.TRUNCATE),
+    COMPACT(Scope.STREAM, Permission.TRUNCATE),
     FORCE_CLOSE(Scope.STREAM, Permission.OWN),
 
     APPEND(Scope.STREAM, Permission.APPEND),

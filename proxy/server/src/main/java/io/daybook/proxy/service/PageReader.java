@@ -18,6 +18,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,7 +124,7 @@ final class PageReader {
 
     private CompletableFuture<Page> readOnce(View view) {
         CompletableFuture<Page> read = startsAtTail(view)
-                ? CompletableFuture.completedFuture(new Page(stream.id(), Records.NONE, view.tail(), view.tail()))
+                ? emptyPage(view)
                 : readRecords(view);
         return read.thenCompose(page -> {
             serving.countDelivered(stream.id(), page.records());
@@ -132,6 +133,20 @@ final class PageReader {
                             && !query.maxWait().isZero()
                     ? awaitRecords(page.next())
                     : CompletableFuture.completedFuture(page);
+        });
+    }
+
+    /** Rejects the same options as a reader would. */
+    private CompletableFuture<Page> emptyPage(View view) {
+        Page empty = new Page(stream.id(), Records.NONE, view.tail(), view.tail());
+        if (query.options().skipped().contains(Gap.Reason.REMOVED)) {
+            return CompletableFuture.completedFuture(empty);
+        }
+        return stream.describe().thenApply(info -> {
+            if (info.compaction() != null) {
+                throw CompactionState.holesNotAccepted(stream.name());
+            }
+            return empty;
         });
     }
 

@@ -223,6 +223,11 @@ public final class StreamOperations {
                         requests.truncate(stream.name(), stream.idOrZero(), before, fixedPositionOnly, clientMillis));
     }
 
+    /** Requests key compaction up to the current tail, and does not wait for it. */
+    public CompletableFuture<StreamInfo> requestCompaction(Caller caller, StreamRef stream) {
+        return dispatcher.run(caller, Action.COMPACT, stream, cleanup -> open(stream).thenCompose(LogStream::requestCompaction));
+    }
+
     /** Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. */
     public CompletableFuture<StreamInfo> forceClose(Caller caller, StreamRef stream, long segment) {
         return dispatcher.run(

@@ -6,6 +6,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -41,6 +42,11 @@ public final class StreamSettings {
     private @Nullable DataSize retentionWaitsSizeMax;
     private @Nullable Boolean fenceRequired;
     private @Nullable Boolean eventTimes;
+    private @Nullable Boolean compact;
+    private @Nullable Duration compactionLagMin;
+    private @Nullable Duration compactionLagMax;
+    private @Nullable Double compactionDirtyRatio;
+    private @Nullable Duration tombstoneRetention;
     private @Nullable Map<String, String> properties;
     private final Map<String, @Nullable String> propertyChanges = new TreeMap<>();
 
@@ -146,6 +152,36 @@ public final class StreamSettings {
         return this;
     }
 
+    /** Sets whether older records of the same key are removed. */
+    public StreamSettings compact(boolean value) {
+        compact = value;
+        return this;
+    }
+
+    /** Sets how long records are exempt from compaction. */
+    public StreamSettings compactionLagMin(Duration value) {
+        compactionLagMin = value;
+        return this;
+    }
+
+    /** Sets the age at which an uncompacted segment starts a pass; zero for no limit. */
+    public StreamSettings compactionLagMax(Duration value) {
+        compactionLagMax = value;
+        return this;
+    }
+
+    /** Sets the share of uncompacted bytes that starts a pass. */
+    public StreamSettings compactionDirtyRatio(double value) {
+        compactionDirtyRatio = value;
+        return this;
+    }
+
+    /** Sets how long a tombstone outlives the older values of its key. */
+    public StreamSettings tombstoneRetention(Duration value) {
+        tombstoneRetention = value;
+        return this;
+    }
+
     /** Replaces all properties. */
     public StreamSettings properties(Map<String, String> value) {
         properties = Map.copyOf(value);
@@ -178,7 +214,7 @@ public final class StreamSettings {
                         retentionWaitsSizeMax,
                         fenceRequired,
                         eventTimes,
-                        properties)
+compact,compactionLagMin,compactionLagMax,compactionDirtyRatio,tombstoneRetention,                        properties)
                 .allMatch(Objects::nonNull);
     }
 
@@ -190,6 +226,7 @@ public final class StreamSettings {
     public StreamConfig applyTo(StreamConfig base) {
         Replication replication = base.replication();
         Retention retention = base.retention();
+        CompactionPolicy compaction = base.compaction();
         Map<String, String> nextProperties = new TreeMap<>(requireNonNullElse(properties, base.properties()));
         propertyChanges.forEach((key, value) -> nextProperties.compute(key, (same, old) -> value));
         try {
@@ -208,7 +245,7 @@ public final class StreamSettings {
                     .batchSizeMax(requireNonNullElse(batchSizeMax, base.batchSizeMax()))
                     .fenceRequired(requireNonNullElse(fenceRequired, base.fenceRequired()))
                     .eventTimes(requireNonNullElse(eventTimes, base.eventTimes()))
-                    .properties(nextProperties)
+                    .properties(nextProperties).compaction(new CompactionPolicy(requireNonNullElse(compact, compaction.enabled()),requireNonNullElse(compactionLagMin, compaction.lagMin()),requireNonNullElse(compactionLagMax, compaction.lagMax()),requireNonNullElse(compactionDirtyRatio, compaction.dirtyRatio()),requireNonNullElse(tombstoneRetention, compaction.tombstoneRetention())))
                     .retention(new Retention(
                             requireNonNullElse(retentionAge, retention.ageMax()),
                             requireNonNullElse(retentionSize, retention.sizeMax()),

@@ -178,6 +178,8 @@ class OpenApiDescriptionTest {
         call(Route.LIST_CURSORS, "/s/cursors", "", 200);
         call(Route.DELETE_CURSOR, "/s/cursors/c", "", 204);
         call(Route.TRUNCATE_STREAM, "/s:truncate", "{\"before\":%d}".formatted(first + 1), 200);
+        call(Route.COMPACT_STREAM, "/s:compact", "", 400);
+        call(Route.UPDATE_STREAM, "/s", "{\"compact\":true,\"compactionDirtyRatio\":0.25}", 200);
         call(Route.RENAME_STREAM, "/s:rename", "{\"name\":\"t\"}", 200);
         call(Route.DELETE_STREAM, "/t", "", 204);
         call(Route.DESCRIBE_STREAM, "/t", "", 404);
