@@ -312,6 +312,25 @@ groups:
           summary: "{{ $value }} offsets of Kafka consumer groups in namespace {{ $labels.stream_namespace }} have no metrics"
           action: Raise janitor.metrics.cursors-max on all proxies and janitors, or delete obsolete groups.
 
+  - name: daybook-compaction
+    rules:
+      # The window is longer than the backoff between failed passes, and a single failure leaves it before the alert fires.
+      - alert: DaybookCompactionFailing
+        expr: sum by (instance) (increase(daybook_janitor_compaction_passes_total{outcome="failed"}[45m])) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Key compaction on {{ $labels.instance }} fails repeatedly
+          action: The log names the stream and the reason. Run `daybook stream check --records` on that stream.
+
+      - alert: DaybookCompactionBehind
+        expr: max by (instance) (daybook_janitor_compaction_due_seconds) > 6 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: A compaction pass on {{ $labels.instance }} has been due for more than 6 hours
+          action: Check for failed passes or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors.
+
   - name: daybook-zookeeper
     rules:
       - alert: DaybookMetadataUnreachable

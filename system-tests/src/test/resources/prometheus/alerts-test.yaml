@@ -690,3 +690,29 @@ tests:
             exp_annotations:
               summary: "No backup of the metadata has succeeded for more than a day"
               action: "Run `daybook cluster backup`, and check the job that should run it regularly."
+
+  - name: compaction keeps failing on one proxy, and fails once on another
+    interval: 1m
+    input_series:
+      - {series: 'daybook_janitor_compaction_passes_total{instance="p1", outcome="failed"}', values: 0x5 1x32 2x32 3x32}
+      - {series: 'daybook_janitor_compaction_passes_total{instance="p2", outcome="failed"}', values: 0x5 1x100}
+      - {series: 'daybook_janitor_compaction_passes_total{instance="p2", outcome="completed"}', values: 0+1x100}
+      - {series: 'daybook_janitor_compaction_due_seconds{instance="p1"}', values: 0+60x420}
+      - {series: 'daybook_janitor_compaction_due_seconds{instance="p2"}', values: 0+60x210 0+60x210}
+    alert_rule_test:
+      - {alertname: DaybookCompactionFailing, eval_time: 45m, exp_alerts: []}
+      - alertname: DaybookCompactionFailing
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {instance: p1, severity: warning}
+            exp_annotations:
+              summary: "Key compaction on p1 fails repeatedly"
+              action: "The log names the stream and the reason. Run `daybook stream check --records` on that stream."
+      - {alertname: DaybookCompactionBehind, eval_time: 6h, exp_alerts: []}
+      - alertname: DaybookCompactionBehind
+        eval_time: 7h
+        exp_alerts:
+          - exp_labels: {instance: p1, severity: warning}
+            exp_annotations:
+              summary: "A compaction pass on p1 has been due for more than 6 hours"
+              action: "Check for failed passes or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors."

@@ -110,6 +110,14 @@ final class DaybookProcess implements AutoCloseable {
         return start(withOptions(java, Map.of()), errors, Map.of(), ProcessBuilder.Redirect.PIPE, arguments);
     }
 
+    /** Runs the Java file {@code source} on the release whose jars are in the directory {@code jars}. */
+    static DaybookProcess startSource(Path jars, Path source, Path errors, List<String> arguments) throws IOException {
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        List<String> command =
+                List.of(java, "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*", source.toString());
+        return start(command, errors, Map.of(), ProcessBuilder.Redirect.PIPE, arguments);
+    }
+
     /** Starts an application from the test classes with a heap of 256 MiB. It exits if it runs out of memory. */
     static DaybookProcess startProgram(Class<?> main, Path errors, String... arguments) throws IOException {
         List<String> java = new ArrayList<>(ClassArchive.java());

@@ -105,7 +105,7 @@ final class JanitorCommand implements Callable<Integer> {
                         janitor::isActive,
                         connection.loop());
                 AdminServer admin = openAdmin(settings, metrics, scan)) {
-            janitor.start(settings.rewriteRate());
+            janitor.start(settings.rewrite());
             scan.start();
             System.err.printf(
                     "running a janitor for the streams of %s; its metrics are at %s://%s/metrics%n",

@@ -5,21 +5,22 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
-import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of the section {@code janitor}. The janitor of a proxy uses only {@code scan} and {@code rewriteRate}.
+ * The settings of the section {@code janitor}. The janitor of a proxy uses only {@code scan} and {@code rewrite}.
  *
  * @param bind the address of the admin port of {@code cluster janitor}; port 0 selects a free port
  * @param names additional host names that requests to the admin port may use
  * @param tls the certificate of the admin port, or null for plaintext
  * @param scan the settings of the metrics of streams and cursors
+ * @param rewrite the resources for merging and compaction
  */
 public record JanitorSettings(
-        HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan, DataSize rewriteRate) {
+        HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan, RewriteLimits rewrite) {
     /**
      * Parses the settings.
      *
@@ -47,7 +48,18 @@ public record JanitorSettings(
                 server.names(),
                 https ? files : null,
                 ScanConfig.from(section),
-                section.section("rewrite")
-                        .size("rate", Janitor.REWRITE_RATE, DataSize.kibibytes(64), DataSize.gibibytes(10)));
+                new RewriteLimits(
+                        section.section("rewrite")
+                                .size(
+                                        "rate",
+                                        RewriteLimits.DEFAULT.rate(),
+                                        DataSize.kibibytes(64),
+                                        DataSize.gibibytes(10)),
+                        section.section("compaction")
+                                .size(
+                                        "memory",
+                                        RewriteLimits.DEFAULT.compactionMemory(),
+                                        DataSize.mebibytes(1),
+                                        DataSize.gibibytes(8))));
     }
 }

@@ -1,7 +1,6 @@
 package io.daybook.cli.connection;
 
 import io.daybook.backup.RetryingMetaStore;
-import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
@@ -30,6 +29,7 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
@@ -100,7 +100,7 @@ public final class Connection implements AutoCloseable {
     /** Starts a proxy, which has its own connection, and reports failures as {@link #open} does. */
     public static ProxyProcess startProxy(
             String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
-        return startProxy(uri, client, namespace, proxy, ScanConfig.DEFAULT, Janitor.REWRITE_RATE);
+        return startProxy(uri, client, namespace, proxy, ScanConfig.DEFAULT, RewriteLimits.DEFAULT);
     }
 
     /** Starts a proxy whose janitor has the given settings. */
@@ -110,11 +110,11 @@ public final class Connection implements AutoCloseable {
             NamespaceConfig namespace,
             ProxyConfig proxy,
             ScanConfig scan,
-            DataSize rewriteRate) {
+            RewriteLimits rewrite) {
         MetadataUri parsed = parse(uri);
         try {
             return ProxyProcess.start(
-                    new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy, scan, rewriteRate));
+                    new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy, scan, rewrite));
         } catch (CompletionException e) {
             boolean unavailable =
                     Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;

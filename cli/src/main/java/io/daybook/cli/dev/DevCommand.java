@@ -13,6 +13,7 @@ import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.config.JanitorSettings;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.DevDiscovery;
 import io.daybook.cli.connection.NamespaceOptions;
@@ -209,7 +210,7 @@ public final class DevCommand implements Callable<Integer> {
     }
 
     /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
-    private static ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
+    private ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
         try (Connection connection = Connection.open(uri, client)) {
             if (BackupCalls.rollback(connection) != Rollback.NONE) {
                 BackupCalls.repair(connection, streams, false);
@@ -222,7 +223,11 @@ public final class DevCommand implements Callable<Integer> {
                 System.err.println("some streams reject writers until you run " + BackupCalls.restoreCommand(restore));
             }
         }
-        return Connection.startProxy(uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy);
+        // These settings were validated with those of the bookies.
+        JanitorSettings janitor = JanitorSettings.from(
+                new ConfigOptions().tree(selectSettings(false)).section("janitor"));
+        return Connection.startProxy(
+                uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy, janitor.scan(), janitor.rewrite());
     }
 
     /** Names the file of the admin token too, because the user does not know a temporary data directory. */

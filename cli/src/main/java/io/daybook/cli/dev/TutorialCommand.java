@@ -1,9 +1,13 @@
 package io.daybook.cli.dev;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.namespace.retention.Janitor;
 import io.daybook.tutorials.consumer.ResumingConsumer;
 import io.daybook.tutorials.copy.ExactlyOnceCopy;
 import io.daybook.tutorials.first.FirstStream;
@@ -11,6 +15,7 @@ import io.daybook.tutorials.keyvalue.SurviveKill;
 import io.daybook.tutorials.leader.FencedLeaders;
 import io.daybook.tutorials.retention.TruncateAndRetain;
 import io.daybook.tutorials.snapshot.Snapshots;
+import io.daybook.tutorials.table.CompactedTable;
 import io.daybook.tutorials.tail.TailFromElsewhere;
 import io.daybook.tutorials.time.TimeTravel;
 import java.util.List;
@@ -32,41 +37,55 @@ public final class TutorialCommand implements Callable<Integer> {
         void run(String cluster) throws Exception;
     }
 
-    private record Lesson(String title, Program program) {}
+    private record Lesson(int number, String title, Program program) {}
 
     private static final List<Lesson> LESSONS = List.of(
-            new Lesson("a first stream", FirstStream::main),
-            new Lesson("tail from another process", TailFromElsewhere::main),
-            new Lesson("a write-ahead log that survives kill -9", SurviveKill::main),
-            new Lesson("a replicated state machine whose old leaders are fenced", FencedLeaders::main),
-            new Lesson("an exactly-once copy", ExactlyOnceCopy::main),
-            new Lesson("truncation and retention", TruncateAndRetain::main),
-            new Lesson("time travel", TimeTravel::main),
-            new Lesson("snapshots of a state machine", Snapshots::main),
-            new Lesson("a consumer with a cursor", ResumingConsumer::main));
+            new Lesson(1, "a first stream", FirstStream::main),
+            new Lesson(2, "tail from another process", TailFromElsewhere::main),
+            new Lesson(3, "a write-ahead log that survives kill -9", SurviveKill::main),
+            new Lesson(4, "a replicated state machine whose old leaders are fenced", FencedLeaders::main),
+            new Lesson(5, "an exactly-once copy", ExactlyOnceCopy::main),
+            new Lesson(6, "truncation and retention", TruncateAndRetain::main),
+            new Lesson(7, "time travel", TimeTravel::main),
+            new Lesson(8, "snapshots of a state machine", Snapshots::main),
+            new Lesson(9, "a consumer with a cursor", ResumingConsumer::main),
+            new Lesson(11, "a table in a compacted stream", withJanitor(CompactedTable::main)));
 
     @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "number of the tutorial")
     private @Nullable Integer number;
+
+    private static Program withJanitor(Program program) {
+        return cluster -> {
+            try (Connection connection = Connection.open(cluster, ClientConfig.DEFAULT);
+                    Janitor janitor =
+                            connection.janitor(NamespaceOptions.DEFAULT_ROOT, NamespaceOptions.DEFAULT_NAME)) {
+                janitor.start();
+                program.run(cluster);
+            }
+        };
+    }
 
     @Override
     public Integer call() throws Exception {
         Integer chosen = number;
         if (chosen == null) {
-            for (int i = 1; i <= LESSONS.size(); i++) {
-                System.out.println(i + "  " + LESSONS.get(i - 1).title());
+            for (Lesson lesson : LESSONS) {
+                System.out.printf("%-2d %s%n", lesson.number(), lesson.title());
             }
             return ExitCode.OK;
         }
-        if (chosen < 1 || chosen > LESSONS.size()) {
-            throw new CommandFailure(
-                    ExitCode.USAGE, "there is no lesson %d; choose 1 to %d".formatted(chosen, LESSONS.size()));
-        }
+        Lesson lesson = LESSONS.stream()
+                .filter(each -> each.number() == chosen)
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.USAGE,
+                        "there is no lesson %d to run; 'daybook tutorial' lists them".formatted(chosen)));
         // The ShutdownSignal is closed last, so that the cluster's files are deleted before the process exits. Ctrl-C
         // does not stop the lesson, which takes only seconds.
         try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(3)) {
             try {
-                LESSONS.get(chosen - 1).program().run(cluster.uri().toString());
+                lesson.program().run(cluster.uri().toString());
             } catch (Exception failure) {
                 if (shutdown.received()) {
                     // The signal has also stopped the lesson's child process, which caused this failure.

@@ -116,7 +116,7 @@ public final class ProxyCommand extends CommandGroup {
             EnsembleWait.await(cluster, client);
             try (ShutdownSignal shutdown = new ShutdownSignal();
                     ProxyProcess proxy = Connection.startProxy(
-                            cluster, client, served, settings, janitor.scan(), janitor.rewriteRate())) {
+                            cluster, client, served, settings, janitor.scan(), janitor.rewrite())) {
                 if (output.json()) {
                     JsonOutput.print(new Ready(
                             true,

@@ -71,7 +71,8 @@ final class EndOption {
     }
 
     private static long offsetOf(StartPosition position, LogStream stream) {
-        try (StreamReader reader = stream.openReader(position, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+        try (StreamReader reader = stream.openReader(
+                        position, ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED))
                 .join()) {
             return reader.offset();
         }

@@ -5,10 +5,12 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
@@ -98,6 +100,9 @@ final class ResumeCheck {
             }
             throw failure;
         }
+        if (stored == null) {
+            return "compaction has removed it";
+        }
         if (!stored.equals(withoutTxid(skipped.record()))) {
             throw mismatch(skipped, stored, offset);
         }
@@ -114,13 +119,20 @@ final class ResumeCheck {
         };
     }
 
-    private LogRecord read(long offset) {
+    /** Returns the record at {@code offset}, or null if compaction has removed it. */
+    private @Nullable LogRecord read(long offset) {
         try (StreamReader reader = namespace
-                .openReader(stream, StartPosition.token(new PositionToken(writer.stream(), offset, 0, 0)))
+                .openReader(
+                        stream,
+                        StartPosition.token(new PositionToken(writer.stream(), offset, 0, 0)),
+                        ReaderOptions.skipping(Gap.Reason.REMOVED))
                 .join()) {
             for (ReadRecord record :
                     reader.next(1, Integer.MAX_VALUE, READ_TIMEOUT).join()) {
-                return withoutTxid(record.content());
+                return record.offset() == offset ? withoutTxid(record.content()) : null;
+            }
+            if (reader.offset() > offset) {
+                return null;
             }
         }
         throw new CommandFailure(

@@ -64,7 +64,11 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
                     "input format: 'text' has one value per line; 'ndjson' (as in the HTTP API), 'json' and 'base64' have one record per line, as 'stream read' prints them; 'raw' makes the whole input one record. The JSON formats skip blank lines (default: text)")
     private RecordEncoding format = RecordEncoding.TEXT;
 
-    @Option(names = "--key", paramLabel = "KEY", description = "the key of every record")
+    @Option(
+            names = "--key",
+            paramLabel = "KEY",
+            description =
+                    "the key of every record; for individual keys and for tombstones (a null value), use --format json")
     private @Nullable String key;
 
     @Option(

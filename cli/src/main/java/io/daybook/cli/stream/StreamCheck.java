@@ -14,8 +14,9 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
@@ -120,10 +121,11 @@ final class StreamCheck extends ConnectedCommand {
 
     /** Reads the records up to the first damaged or lost one, and returns their number. */
     private long read(LogStream stream, StreamInfo info, List<String> problems) {
-        long next = info.head();
-        try (StreamReader reader =
-                stream.openReader(StartPosition.headOf(stream.id())).join()) {
-            while (next < info.tail()) {
+        long count = 0;
+        try (StreamReader reader = stream.openReader(
+                        StartPosition.headOf(stream.id()), ReaderOptions.skipping(Gap.Reason.REMOVED))
+                .join()) {
+            while (reader.offset() < info.tail()) {
                 Records batch;
                 try {
                     batch = reader.next(10_000, 4 << 20, READ_TIMEOUT).join();
@@ -135,16 +137,14 @@ final class StreamCheck extends ConnectedCommand {
                     }
                     throw failure;
                 }
-                if (batch.isEmpty()) {
+                if (batch.isEmpty() && batch.gaps().isEmpty()) {
                     throw new CommandFailure(
                             ExitCode.UNAVAILABLE,
-                            "offset %d could not be read in %d s".formatted(next, READ_TIMEOUT.toSeconds()));
+                            "offset %d could not be read in %d s".formatted(reader.offset(), READ_TIMEOUT.toSeconds()));
                 }
-                for (ReadRecord record : batch) {
-                    next = record.offset() + 1;
-                }
+                count += batch.records().size();
             }
         }
-        return next - info.head();
+        return count;
     }
 }

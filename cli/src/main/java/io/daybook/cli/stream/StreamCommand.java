@@ -39,6 +39,7 @@ import picocli.CommandLine.Parameters;
             StreamRead.class,
             StreamTail.class,
             StreamTruncate.class,
+            StreamCompact.class,
             StreamSeal.class,
             StreamRename.class,
             StreamConfigure.class,
@@ -122,8 +123,8 @@ public final class StreamCommand extends CommandGroup {
         }
     }
 
-    /** The options that configure a new stream. */
-    static final class CreateOptions {
+    /** The options of a new stream for which a namespace has defaults. */
+    static final class InheritedOptions {
         @Option(
                 names = "--replication",
                 paramLabel = "E/Qw/Qa",
@@ -157,16 +158,35 @@ public final class StreamCommand extends CommandGroup {
             });
         }
 
+        boolean isEmpty() {
+            return replication == null && segmentSize == null && eventTimes == null && retention.isEmpty();
+        }
+    }
+
+    /** The options that configure a new stream. */
+    static final class CreateOptions {
+        @Mixin
+        private final InheritedOptions inherited = new InheritedOptions();
+
+        @Mixin
+        private final CompactionOptions compaction = new CompactionOptions();
+
+        /** Returns {@code defaults} with the given options applied. An invalid value is a usage error. */
+        StreamConfig applyTo(StreamConfig defaults) {
+            return CommandFailure.checkUsage(() -> compaction.applyTo(inherited.applyTo(defaults)));
+        }
+
         LogStream create(Namespace namespace, String name) {
             return namespace.create(name, applyTo(namespace.defaults().join())).join();
         }
 
         /** Fails if a setting that was given differs from that of the existing stream. */
         void requireSame(Namespace namespace, String name) {
-            if (replication == null && segmentSize == null && eventTimes == null && retention.isEmpty()) {
+            if (inherited.isEmpty() && compaction.isEmpty()) {
                 return;
             }
             StreamConfig config = namespace.describe(name).join().config();
+            Boolean eventTimes = inherited.eventTimes;
             if (eventTimes != null && eventTimes != config.eventTimes()) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
@@ -176,12 +196,13 @@ public final class StreamCommand extends CommandGroup {
             if (!applyTo(config).equals(config)) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
-                        "stream %s exists with other settings (replication %s, segment size %s, retention %s); omit the options that differ, or change the stream with 'daybook stream configure'"
+                        "stream %s exists with other settings (replication %s, segment size %s, retention %s, compaction %s); omit the options that differ, or change the stream with 'daybook stream configure'"
                                 .formatted(
                                         name,
                                         config.replication(),
                                         config.segmentSizeMax(),
-                                        RetentionOptions.text(config.retention())));
+                                        RetentionOptions.text(config.retention()),
+                                        CompactionOptions.text(config.compaction())));
             }
         }
 
@@ -265,7 +286,8 @@ public final class StreamCommand extends CommandGroup {
                         "cannot delete stream %s: it is partition %d of topic %s; delete the whole topic with a Kafka client, such as kafka-topics.sh ('daybook topic describe' shows its partitions)"
                                 .formatted(name(), topic.partition(), topic.name()));
             }
-            String description = "stream %s (%d records)".formatted(name(), info.recordCount());
+            String description = "stream %s (%s%d records)"
+                    .formatted(name(), info.compaction() == null ? "" : "up to ", info.recordCount());
             boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {
                 stream.delete().join();

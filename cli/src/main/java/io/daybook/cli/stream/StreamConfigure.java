@@ -5,6 +5,7 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
@@ -26,6 +27,9 @@ import picocli.CommandLine.Option;
 final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Mixin
     private final RetentionOptions retention = new RetentionOptions();
+
+    @Mixin
+    private final CompactionOptions compaction = new CompactionOptions();
 
     @Option(
             names = "--segment-size",
@@ -54,11 +58,11 @@ final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Override
     protected void check() {
         super.check();
-        CommandFailure.checkUsage(() -> applyOptions(StreamConfig.DEFAULT));
+        CommandFailure.checkUsage(() -> applyOptions(StreamConfig.DEFAULT.withCompaction(CompactionPolicy.ON)));
     }
 
     private StreamConfig applyOptions(StreamConfig config) {
-        StreamConfig next = retention.applyTo(config);
+        StreamConfig next = compaction.applyTo(retention.applyTo(config));
         next = replication == null ? next : next.withReplication(replication);
         Map<String, String> merged = new TreeMap<>(next.properties());
         properties.forEach((key, value) -> merged.compute(key, (same, old) -> value.isEmpty() ? null : value));
@@ -70,10 +74,16 @@ final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Override
     int run(Namespace namespace) {
         boolean printOnly = retention.isEmpty()
+                && compaction.isEmpty()
                 && segmentSize == null
                 && segmentAge == null
                 && replication == null
                 && properties.isEmpty();
+        if (compaction.hasSettings()) {
+            // Whether these options are valid depends on the stream's other settings.
+            StreamConfig current = namespace.describe(name()).join().config();
+            CommandFailure.checkUsage(() -> compaction.applyTo(current));
+        }
         StreamInfo info =
                 (printOnly ? namespace.describe(name()) : namespace.configure(name(), this::applyOptions)).join();
         printStream(info);

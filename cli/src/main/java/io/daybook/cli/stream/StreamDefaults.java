@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
         footer = {"", "Example: daybook stream defaults --retention-age 7d"})
 final class StreamDefaults extends StreamCommand.Base {
     @Mixin
-    private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
+    private final StreamCommand.InheritedOptions options = new StreamCommand.InheritedOptions();
 
     /** The result. {@code eventTimes} is null, and therefore not printed, unless it is true. */
     record Defaults(

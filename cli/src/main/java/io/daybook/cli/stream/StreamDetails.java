@@ -2,6 +2,7 @@ package io.daybook.cli.stream;
 
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.TxidRange;
 import java.time.Instant;
@@ -21,6 +22,11 @@ record StreamDetails(
         @Nullable Long lastTxid,
         String replication,
         String retention,
+        @Nullable String compaction,
+        @Nullable Long cleanOffset,
+        @Nullable Long dirtyBytes,
+        @Nullable Integer passPercent,
+        @Nullable String passFailure,
         @Nullable Boolean eventTimes,
         @Nullable Map<String, String> properties,
         long epoch,
@@ -63,6 +69,7 @@ record StreamDetails(
 
     static StreamDetails of(StreamInfo info, TxidRange txids) {
         StreamInfo.TopicPartition topic = info.topic();
+        CompactionStatus status = info.compaction();
         return new StreamDetails(
                 info.name(),
                 info.id().toString(),
@@ -72,6 +79,11 @@ record StreamDetails(
                 txids.last().isPresent() ? txids.last().getAsLong() : null,
                 info.config().replication().toString(),
                 RetentionOptions.text(info.config().retention()),
+                status == null ? null : CompactionOptions.text(info.config().compaction()),
+                status == null ? null : status.cleanOffset(),
+                status == null ? null : status.uncompactedBytes(),
+                status == null || !status.requested() ? null : status.passPercent(),
+                status == null ? null : status.failure(),
                 info.config().eventTimes() ? true : null,
                 info.config().properties().isEmpty() ? null : info.config().properties(),
                 info.epoch(),

@@ -8,7 +8,9 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
@@ -25,6 +27,8 @@ import picocli.CommandLine.Option;
 
 /** Base class of the commands that print the records of a stream, and optionally commit their offsets to a cursor. */
 abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
+    static final ReaderOptions ACCEPTING_HOLES = ReaderOptions.skipping(Gap.Reason.REMOVED);
+
     private static final long RETRY_BACKOFF_MILLIS = 500;
     private static final int BATCH_RECORDS_MAX = 10_000;
     private static final int BATCH_BYTES_MAX = 4 << 20;
@@ -43,7 +47,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     @Option(
             names = {"-n", "--last"},
             paramLabel = "N",
-            description = "start N records before the tail")
+            description = "start N records before the tail, counting those that compaction has removed")
     private @Nullable Long last;
 
     @Option(
@@ -168,13 +172,24 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
         return stream;
     }
 
-    /** Starts to read a batch of records before the offset {@code end}. The batch is empty if the read times out. */
-    static CompletableFuture<Records> readBefore(StreamReader reader, long end) {
-        return reader.next((int) Math.min(BATCH_RECORDS_MAX, end - reader.offset()), BATCH_BYTES_MAX, READ_TIMEOUT);
+    /**
+     * Starts to read at most {@code countMax} records before the offset {@code end}. The batch is empty if the read times
+     * out or finds only a hole. If {@code end} is in a hole, the reader moves beyond it.
+     */
+    static CompletableFuture<Records> readBefore(StreamReader reader, long end, long countMax) {
+        int count = (int) Math.min(BATCH_RECORDS_MAX, Math.min(countMax, end - reader.offset()));
+        return reader.next(count, BATCH_BYTES_MAX, READ_TIMEOUT)
+                .thenApply(read -> new Records(
+                        read.records().stream()
+                                .filter(record -> record.offset() < end)
+                                .toList(),
+                        read.endOfStream(),
+                        read.gaps(),
+                        read.batches()));
     }
 
-    /** Waits for a read of {@code reader}, prints and flushes its records, and commits them if there is a cursor. */
-    final Records printNext(StreamReader reader, CompletableFuture<Records> read) {
+    /** Waits for a read of {@code reader}, prints and flushes its records, and commits up to {@code end} if there is a cursor. */
+    final Records printNext(StreamReader reader, CompletableFuture<Records> read, long end) {
         ConsumedCursor consumed = cursor;
         if (consumed == null) {
             Records records = read.join();
@@ -182,7 +197,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
             return records;
         }
         Records records = consumed.await(read);
-        consumed.printAndCommit(() -> write(records), reader.offset());
+        consumed.printAndCommit(() -> write(records), Math.min(end, reader.offset()));
         return records;
     }
 
@@ -200,7 +215,9 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
             while (true) {
                 try {
                     if (reader == null) {
-                        reader = stream(namespace).openReader(position).join();
+                        reader = stream(namespace)
+                                .openReader(position, ACCEPTING_HOLES)
+                                .join();
                     } else if (disconnected) {
                         stream(namespace).tail().join();
                     }
@@ -212,8 +229,9 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                     if (reader.offset() >= end) {
                         return;
                     }
-                    CompletableFuture<Records> read = to.isGiven() ? readBefore(reader, end) : reader.next();
-                    if (printNext(reader, read).endOfStream()) {
+                    CompletableFuture<Records> read =
+                            to.isGiven() ? readBefore(reader, end, Long.MAX_VALUE) : reader.next();
+                    if (printNext(reader, read, end).endOfStream()) {
                         return;
                     }
                 } catch (CompletionException e) {

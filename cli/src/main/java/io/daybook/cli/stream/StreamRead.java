@@ -104,10 +104,14 @@ final class StreamRead extends StreamPrinter {
     private boolean printUpTo(LogStream stream, StartPosition start, long limit, boolean keepWaiting) {
         // An operator must be able to save the records of a stream that a restore still holds.
         StartPosition from = start.kind() == StartPosition.Kind.HEAD ? StartPosition.headOf(stream.id()) : start;
-        try (StreamReader reader = stream.openReader(from).join()) {
-            long end = count == null || count > limit - reader.offset() ? limit : reader.offset() + count;
-            while (reader.offset() < end) {
-                if (printNext(reader, readBefore(reader, end)).isEmpty() && !keepWaiting) {
+        try (StreamReader reader = stream.openReader(from, ACCEPTING_HOLES).join()) {
+            long remaining = count == null ? Long.MAX_VALUE : count;
+            while (remaining > 0 && reader.offset() < limit) {
+                long before = reader.offset();
+                remaining -= printNext(reader, readBefore(reader, limit, remaining), limit)
+                        .records()
+                        .size();
+                if (reader.offset() == before && !keepWaiting) {
                     return false;
                 }
             }

@@ -65,7 +65,7 @@ final class StreamTruncate extends StreamCommand.SingleStreamCommand {
     /** Validates {@code before} for a dry run: fails as the truncation would, but deletes nothing. */
     static void checkPosition(LogStream stream, StartPosition before, boolean throughProxy, long localMillis) {
         if (before.kind() != StartPosition.Kind.TIME) {
-            stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))
+            stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED))
                     .join()
                     .close();
         } else {

@@ -56,7 +56,8 @@ final class TopicRead extends TopicCommand.Base {
     @Option(
             names = {"-n", "--last"},
             paramLabel = "N",
-            description = "start N records before the tail of each partition")
+            description =
+                    "start N records before the tail of each partition, counting those that compaction has removed")
     private @Nullable Long last;
 
     @Option(
@@ -111,7 +112,7 @@ final class TopicRead extends TopicCommand.Base {
         for (int done = 0; done < partitions.size() && printed < count; done++) {
             while (readers.size() < Math.min(OPEN_READERS_MAX, partitions.size() - done)) {
                 Partition next = partitions.get(done + readers.size());
-                readers.add(next.stream().openReader(start(next)));
+                readers.add(next.stream().openReader(start(next), StreamPrinter.ACCEPTING_HOLES));
             }
             Partition partition = partitions.get(done);
             try (StreamReader reader = readers.remove().join()) {
@@ -173,9 +174,9 @@ final class TopicRead extends TopicCommand.Base {
 
     private void print(Partition partition, StreamReader reader) {
         long limit = to.isGiven() ? Math.min(partition.tail(), to.endOffset(partition.stream())) : partition.tail();
-        long end = reader.offset() + Math.min(limit - reader.offset(), count - printed);
-        while (reader.offset() < end) {
-            for (ReadRecord record : StreamPrinter.readBefore(reader, end).join()) {
+        while (printed < count && reader.offset() < limit) {
+            for (ReadRecord record :
+                    StreamPrinter.readBefore(reader, limit, count - printed).join()) {
                 encoding.print(out, partition.index(), record);
                 printed++;
             }

@@ -4,6 +4,7 @@ import io.daybook.migrate.source.Dlsn;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamInfo;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Translates DLSNs to offsets, by a binary search in the headers of the copied records. Methods block. */
@@ -66,8 +67,8 @@ public final class DlsnSearch {
     }
 
     private static @Nullable Dlsn dlsnAt(LogStream stream, long offset) {
-        return CopiedRecords.dlsnOf(
-                StoredRange.first(stream, offset, offset + 1).get(0));
+        List<ReadRecord> found = StoredRange.first(stream, offset, offset + 1);
+        return found.isEmpty() ? null : CopiedRecords.dlsnOf(found.get(0));
     }
 
     /** Returns the first offset in the range whose record was not copied from before {@code dlsn}, or else {@code end}. */
@@ -76,7 +77,13 @@ public final class DlsnSearch {
         long high = end;
         // The first probe is at the start, because a subscriber is usually near its previous position.
         for (long probe = low; low < high; probe = low + (high - low) / 2) {
-            for (ReadRecord record : StoredRange.first(stream, probe, high)) {
+            List<ReadRecord> records = StoredRange.first(stream, probe, high);
+            if (records.isEmpty() || records.get(0).offset() > probe) {
+                // The probe is in a hole, and therefore after the copied records.
+                high = probe;
+                continue;
+            }
+            for (ReadRecord record : records) {
                 Dlsn found = CopiedRecords.dlsnOf(record);
                 if (found == null || !found.isBefore(dlsn)) {
                     high = record.offset();

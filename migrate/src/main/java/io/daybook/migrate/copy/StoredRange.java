@@ -1,14 +1,20 @@
 package io.daybook.migrate.copy;
 
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads a range of offsets that a stream is known to have. Not thread-safe. */
+/**
+ * Reads a range of offsets that a stream is known to have. Copied records have no key, so compaction leaves holes only
+ * among the records that an application has appended after them. Not thread-safe.
+ */
 final class StoredRange implements AutoCloseable {
     private static final int READ_RECORDS_MAX = 2048;
     private static final int READ_BYTES_MAX = 256 * 1024;
@@ -18,7 +24,8 @@ final class StoredRange implements AutoCloseable {
     private final long end;
 
     StoredRange(LogStream stream, long from, long end) {
-        this.reader = stream.openReader(StartPosition.offset(from)).join();
+        this.reader = stream.openReader(StartPosition.offset(from), ReaderOptions.skipping(Gap.Reason.REMOVED))
+                .join();
         this.end = end;
     }
 
@@ -33,19 +40,18 @@ final class StoredRange implements AutoCloseable {
         return reader.offset() < end;
     }
 
-    /** Returns at least one record. */
+    /** Returns the next records, or none at a hole. */
     List<ReadRecord> next() {
         int count = (int) Math.min(READ_RECORDS_MAX, end - reader.offset());
-        List<ReadRecord> records =
-                reader.next(count, READ_BYTES_MAX, READ_TIMEOUT).join().records();
-        if (records.isEmpty()) {
+        Records read = reader.next(count, READ_BYTES_MAX, READ_TIMEOUT).join();
+        if (read.isEmpty() && read.gaps().isEmpty()) {
             throw new StreamException.Unavailable(
                     StreamException.Outcome.NOT_APPLIED,
                     "the stream did not return offset %d in time; check 'daybook cluster status'"
                             .formatted(reader.offset()),
                     null);
         }
-        return records;
+        return read.records().stream().filter(record -> record.offset() < end).toList();
     }
 
     @Override

@@ -3,6 +3,10 @@ package io.daybook.migrate.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.Cluster;
 import io.daybook.migrate.source.Dlsn;
 import io.daybook.migrate.source.SourceLog;
 import io.daybook.migrate.source.SourceRecord;
@@ -10,14 +14,19 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.retention.Janitor;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -74,6 +83,34 @@ class TargetStreamTest {
         assertThatThrownBy(() -> DlsnSearch.translate(stream, dlsn(4))).hasMessageContaining("is truncated");
         assertThatThrownBy(() -> DlsnSearch.translate(stream, dlsn(10_000)))
                 .hasMessageContainingAll("has not been copied", "that the log is cut over");
+    }
+
+    @Test
+    void translatesPositionsAfterTheApplicationsRecordsWereCompacted() {
+        copyOf(5000);
+        stream.configure(config -> config.withCompaction(CompactionPolicy.ON.withDirtyRatio(0)))
+                .join();
+        StreamWriter application = stream.openWriter(WriterOptions.ORDERED).join();
+        LogRecord update = LogRecord.of("new").withKey(new byte[1]).withTxid(5000);
+        application
+                .append(Collections.nCopies(10_000, update), AppendOptions.DEFAULT)
+                .join();
+        application.close().join();
+        try (Cluster cluster =
+                        Cluster.open(SharedCluster.uri(), ClientConfig.DEFAULT).join();
+                LedgerClient ledgers = cluster.openLedgers().join();
+                Janitor janitor =
+                        Namespaces.lookAfter(namespace, cluster, ledgers).join()) {
+            janitor.start();
+            Awaiting.until(
+                    "the stream is compacted",
+                    () -> Objects.requireNonNull(stream.describe().join().compaction())
+                                    .cleanOffset()
+                            == 15_000);
+        }
+
+        assertThat(DlsnSearch.translate(stream, dlsn(3000))).isEqualTo(3000);
+        assertThat(DlsnSearch.translate(stream, dlsn(4999).next())).isEqualTo(5000);
     }
 
     @Test

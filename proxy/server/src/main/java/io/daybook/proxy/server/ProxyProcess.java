@@ -21,6 +21,7 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
@@ -52,7 +53,7 @@ public final class ProxyProcess implements AutoCloseable {
      * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
      * @param proxy the settings of the proxy itself
      * @param scan the settings of the metrics of streams and cursors, which the proxy exports while its janitor is active
-     * @param rewriteRate how much the merging of segments may read per second
+     * @param rewrite the resources for merging and compaction
      */
     public record Config(
             MetadataUri metadata,
@@ -60,16 +61,16 @@ public final class ProxyProcess implements AutoCloseable {
             NamespaceConfig namespace,
             ProxyConfig proxy,
             ScanConfig scan,
-            DataSize rewriteRate) {
+            RewriteLimits rewrite) {
 
-        /** Creates a configuration with the default rate for merging segments. */
+        /** Creates a configuration with the default limits for merging and compaction. */
         public Config(
                 MetadataUri metadata,
                 ClientConfig client,
                 NamespaceConfig namespace,
                 ProxyConfig proxy,
                 ScanConfig scan) {
-            this(metadata, client, namespace, proxy, scan, Janitor.REWRITE_RATE);
+            this(metadata, client, namespace, proxy, scan, RewriteLimits.DEFAULT);
         }
 
         /** Creates a configuration with the default settings for the metrics of streams and cursors. */
@@ -184,7 +185,7 @@ public final class ProxyProcess implements AutoCloseable {
         // this proxy is still handing over its streams.
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
-        janitor.start(config.rewriteRate());
+        janitor.start(config.rewrite());
         NamespaceMetrics namespaceMetrics = new NamespaceMetrics(
                 namespace, groups, published.namespace(), config.scan(), janitor::isActive, lagLoop);
         closers.push(namespaceMetrics::close);

@@ -1,0 +1,105 @@
+package io.daybook.cli.stream;
+
+import io.daybook.base.config.Durations;
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamInfo;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/** {@code daybook stream compact}: requests key compaction, and waits for it. */
+@Command(
+        name = "compact",
+        description = {
+            "Compacts a stream up to its current tail, and waits for the result. Compaction must be on, and its minimum lag still applies.",
+            "A proxy or janitor does the work, and continues if this command is interrupted. Exits with 5 if none is running, and with 1 if a pass fails."
+        },
+        footer = {"", "Example: daybook stream compact prices"})
+final class StreamCompact extends StreamCommand.SingleStreamCommand {
+    private static final long POLL_INTERVAL_MILLIS = 250;
+
+    /** After this many polls without progress, the command says what it may be waiting for. */
+    private static final int STALLED_POLLS = 120;
+
+    @Override
+    int run(Namespace namespace) {
+        LogStream stream = open(namespace);
+        long tail = stream.tail().join();
+        StreamInfo info = stream.requestCompaction().join();
+        for (int pass = 1; checkedStatus(info).requested(); pass++) {
+            info = followPass(stream, info, pass, tail);
+        }
+        long clean = checkedStatus(info).cleanOffset();
+        if (clean < tail) {
+            System.err.printf("offsets %d to %d remain uncompacted%s%n", clean, tail - 1, explainLimit(info.config()));
+        }
+        printStream(info);
+        return ExitCode.OK;
+    }
+
+    /** Shows progress until the request ends, or a pass stops before {@code tail}. Returns the last description. */
+    private StreamInfo followPass(LogStream stream, StreamInfo start, int pass, long tail) {
+        long cleanBefore = checkedStatus(start).cleanOffset();
+        int percent = 0;
+        int stalledPolls = 0;
+        try (Progress progress = new Progress("compaction pass " + pass, "percent", 100, SystemClock.INSTANCE)) {
+            while (true) {
+                new CompletableFuture<@Nullable Void>()
+                        .completeOnTimeout(null, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
+                        .join();
+                StreamInfo info = stream.describe().join();
+                CompactionStatus status = checkedStatus(info);
+                if (!status.requested() || (status.cleanOffset() > cleanBefore && status.cleanOffset() < tail)) {
+                    progress.reach(100);
+                    return info;
+                }
+                stalledPolls = status.passPercent() == percent ? stalledPolls + 1 : 0;
+                if (stalledPolls == STALLED_POLLS) {
+                    System.err.println(
+                            "still waiting; the janitor may be busy with another stream, and 'daybook cluster status' shows whether one is running");
+                }
+                percent = status.passPercent();
+                progress.reach(percent);
+            }
+        }
+    }
+
+    /** Returns the status, or fails the command if compaction has failed or is off. */
+    private static CompactionStatus checkedStatus(StreamInfo info) {
+        CompactionStatus status = info.compaction();
+        if (status == null || !info.config().compaction().enabled()) {
+            throw new CommandFailure(
+                    ExitCode.CONFLICT,
+                    "the compaction of stream %s was turned off before it had finished".formatted(info.name()));
+        }
+        if (status.failure() != null) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "cannot compact stream %s: %s; the janitor retries, and 'daybook stream check --records' finds unreadable records"
+                            .formatted(info.name(), status.failure()));
+        }
+        return status;
+    }
+
+    private static String explainLimit(StreamConfig config) {
+        List<String> reasons = new ArrayList<>();
+        if (!config.compaction().lagMin().isZero()) {
+            reasons.add("is younger than the minimum lag of "
+                    + Durations.format(config.compaction().lagMin()));
+        }
+        if (config.retention().unread()) {
+            reasons.add("has records that a cursor has not consumed (--retention-unread)");
+        }
+        return reasons.isEmpty() ? "" : ", because their first segment " + String.join(", or ", reasons);
+    }
+}

@@ -1,0 +1,207 @@
+package io.daybook.cli.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Awaiting;
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.CommandOutcome;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.client.LedgerClients;
+import io.daybook.namespace.Daybook;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.CompactionPolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compaction on the command line. The compacted stream {@code s} has records at the offsets 1, 4, 6 and 7. */
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+@SuppressWarnings("NullAway.Init") // JUnit sets them
+@Tag("cli")
+class StreamCompactTest {
+    private static final String INPUT = """
+            {"key": "a", "value": "0"}
+            {"key": "b", "value": "1"}
+            {"key": "a", "value": "2"}
+            {"key": "c", "value": "3"}
+            {"key": "a", "value": "4"}
+            {"key": "d", "value": "5"}
+            {"key": "d", "value": "6"}
+            {"key": "c", "value": null}
+            """;
+
+    private static EmbeddedBookies cluster;
+    private static ProxyProcess proxy;
+    private static Daybook daybook;
+
+    private boolean proxied;
+
+    @BeforeAll
+    static void start() {
+        cluster = EmbeddedBookies.start(3);
+        daybook = Daybook.connect(cluster.uri().toString());
+        direct(INPUT, "stream append s --create --compact --format json --producer p")
+                .assertSucceeded(1);
+        direct("", "stream compact s").assertFailed(ExitCode.UNAVAILABLE, "no janitor runs");
+        proxy = ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT));
+        Awaiting.until(
+                "the janitor has started", () -> direct("", "stream compact s").code() == ExitCode.OK);
+    }
+
+    @AfterAll
+    static void stop() {
+        daybook.close();
+        proxy.close();
+        cluster.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void compactsOnRequestDespiteTheDirtyRatio(boolean throughProxy) {
+        proxied = throughProxy;
+        String name = "requested-" + proxied;
+        printed("stream create " + name + " --compact --dirty-ratio 1");
+        assertThat(printed("stream compact " + name)).contains("cleanOffset  0");
+        for (int tail : List.of(8, 16)) {
+            feed(INPUT, "stream append " + name + " --format json").assertSucceeded(1);
+
+            assertThat(printed("stream compact " + name)).contains("cleanOffset  " + tail, "dirtyBytes   0");
+            assertThat(printed("stream read " + name)).containsExactly("1", "4", "6", "");
+        }
+        printed("stream truncate " + name + " --before 10 --dry-run");
+        printed("stream truncate " + name + " --before 10");
+        assertThat(printed("stream config " + name + " --no-compact")).contains("compaction   off");
+        assertThat(printed("stream read " + name)).containsExactly("4", "6", "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void readersCountRecordsAndStopInHoles(boolean throughProxy) {
+        proxied = throughProxy;
+        assertThat(printed("stream read s --limit 3")).containsExactly("1", "4", "6");
+        assertThat(printed("stream read s --to 3")).containsExactly("1");
+        assertThat(printed("stream read s --from 2 --to 3")).isEmpty();
+        assertThat(printed("stream tail s --from head --to 5")).containsExactly("1", "4");
+        assertThat(printed("stream read s -n 1 --to tail --format json"))
+                .singleElement()
+                .asString()
+                .contains("\"key\":\"c\",\"value\":null");
+        assertThat(printed("topic read s --limit 2")).containsExactly("0\t1\t1", "0\t4\t4");
+        assertThat(printed("topic read s --to 3")).containsExactly("0\t1\t1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCursorDoesNotPassARecordThatWasNotPrinted(boolean throughProxy) {
+        proxied = throughProxy;
+        String cursor = " s --cursor c-" + proxied;
+        assertThat(printed("stream read" + cursor + " --to 2")).containsExactly("1");
+        assertThat(printed("stream tail" + cursor + " --to 5")).containsExactly("4");
+        assertThat(printed("stream read" + cursor)).containsExactly("6", "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void appliesOrRejectsTheSettings(boolean throughProxy) {
+        proxied = throughProxy;
+        String name = "settings-" + proxied;
+        String config = "stream config " + name;
+        run("stream create " + name + " --dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
+        assertThat(printed("stream create " + name)).noneMatch(line -> line.startsWith("compaction"));
+        run("stream compact " + name).assertFailed(ExitCode.REFUSED, "--compact");
+        run(config + " --dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
+        run(config + " --compact --dirty-ratio NaN").assertFailed(ExitCode.USAGE, "0 to 1");
+        run("stream append " + name + " --compact").assertFailed(ExitCode.CONFLICT, "compaction off");
+        assertThat(run("stream defaults --compact").code()).isEqualTo(ExitCode.USAGE);
+
+        printed(config + " --compact --compaction-lag-max 1h --dirty-ratio 0.1 --tombstone-retention 2d");
+        run(config + " --compaction-lag-min 2h").assertFailed(ExitCode.USAGE, "must not exceed");
+        printed(config + " --compaction-lag-min 2h --compaction-lag-max 3h");
+
+        assertThat(daybook.describe(name).config().compaction())
+                .isEqualTo(CompactionPolicy.ON
+                        .withLagMin(Duration.ofHours(2))
+                        .withLagMax(Duration.ofHours(3))
+                        .withDirtyRatio(0.1)
+                        .withTombstoneRetention(Duration.ofDays(2)));
+        assertThat(feed("x\n", "stream append " + name).err()).contains("needs a key");
+    }
+
+    @Test
+    void checkCountsTheRemainingRecords() {
+        assertThat(run("stream check s --records").assertSucceeded(1).err()).contains("records read: 4,");
+    }
+
+    @Test
+    void anImportResumesAfterItsRecordsWereRemoved() {
+        assertThat(feed(INPUT, "stream append s --format json --producer p").err())
+                .contains("8 were already stored");
+    }
+
+    @Test
+    void saysWhyRecordsRemainUncompacted() {
+        printed("stream create held --compact --compaction-lag-min 1d");
+        printed("stream read held --cursor slow");
+        feed(INPUT, "stream append held --format json").assertSucceeded(1);
+        assertThat(run("stream compact held").err()).contains("offsets 0 to 7 remain", "minimum lag of 1d");
+
+        printed("stream config held --compaction-lag-min 0 --retention-unread");
+        assertThat(run("stream compact held").err()).contains("offsets 0 to 7 remain", "a cursor");
+        assertThat(printed("stream read held")).hasSize(8);
+    }
+
+    @Test
+    void reportsAFailedPass() {
+        feed(INPUT, "stream append damaged --create --format json").assertSucceeded(1);
+        feed(INPUT, "stream append damaged --format json").assertSucceeded(1);
+        try (LedgerClient ledgers =
+                LedgerClients.connect(cluster.uri().toString()).join()) {
+            ledgers.delete(
+                            new LedgerId(daybook.describe("damaged")
+                                    .segments()
+                                    .get(0)
+                                    .ledger()),
+                            OpenOptions.DEFAULT)
+                    .join();
+        }
+        printed("stream config damaged --compact");
+
+        CommandOutcome outcome = run("stream compact damaged");
+
+        assertThat(outcome.code()).isEqualTo(ExitCode.FAILED);
+        assertThat(outcome.err()).contains("the janitor retries");
+        assertThat(printed("stream info damaged")).anyMatch(line -> line.startsWith("passFailure"));
+    }
+
+    private List<String> printed(String command) {
+        CommandOutcome outcome = run(command);
+        assertThat(outcome.code()).as("%s: %s", command, outcome.err()).isZero();
+        return outcome.lines();
+    }
+
+    private CommandOutcome run(String command) {
+        return feed("", command);
+    }
+
+    private CommandOutcome feed(String input, String command) {
+        return proxied
+                ? CommandOutcome.daybook(input.getBytes(UTF_8), (command + " --proxy " + proxy.address()).split(" "))
+                : direct(input, command);
+    }
+
+    private static CommandOutcome direct(String input, String command) {
+        return CommandOutcome.daybook(input.getBytes(UTF_8), (command + " --metadata " + cluster.uri()).split(" "));
+    }
+}
