@@ -17,27 +17,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("soak")
 @ExtendWith(WithoutLeakDetection.class)
 final class FreshSeedsTest {
-    private static final Map<String, Integer> PERCENT = Map.of(
-            "takeover",
-            4,
-            "takeover-on-disk",
-            5,
-            "repair",
-            3,
-            "streams",
-            5,
-            "producers",
-            3,
-            "proxies",
-            3,
-            "leaders",
-            3,
-            "groups",
-            3,
-            "failover",
-            2,
-            "cluster",
-            9);
+    private static final Map<String, Integer> PERCENT = Map.ofEntries(
+            Map.entry("takeover", 4),
+            Map.entry("takeover-on-disk", 4),
+            Map.entry("repair", 3),
+            Map.entry("streams", 4),
+            Map.entry("compaction", 3),
+            Map.entry("producers", 2),
+            Map.entry("proxies", 3),
+            Map.entry("leaders", 3),
+            Map.entry("groups", 3),
+            Map.entry("failover", 2),
+            Map.entry("cluster", 9));
     private static final int PLANTED_BUGS_PERCENT = 5;
     private static final int RUNS_PER_BUG = 200;
 

@@ -9,6 +9,7 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
+import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OtherProxies;
@@ -32,6 +33,10 @@ import org.jspecify.annotations.Nullable;
 /** A proxy with its janitor on a simulated node. It starts again whenever its node restarts. */
 final class ClusterProxy {
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
+
+    /** The map of a compaction pass holds 15 keys. */
+    private static final RewriteLimits REWRITE_LIMITS =
+            new RewriteLimits(RewriteLimits.DEFAULT.rate(), DataSize.bytes(480));
 
     private final SimCluster cluster;
     private final SimNode node;
@@ -157,7 +162,15 @@ final class ClusterProxy {
         MetaStore store = client.store();
         Loop loop = client.loop();
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
-        new Janitor(store, layout, streamNodes, client.ledgers(), JanitorConfig.of(config.writer()), address(), loop)
-                .start();
+        new Janitor(
+                        store,
+                        layout,
+                        streamNodes,
+                        client.ledgers(),
+                        JanitorConfig.of(config.writer()),
+                        address(),
+                        node.entropy(),
+                        loop)
+                .start(REWRITE_LIMITS);
     }
 }

@@ -116,6 +116,7 @@ final class ClusterRun {
         } else {
             faults.injectFault();
         }
+        operator.maybeCompact(name);
         pollNames();
         importer(random.flip() ? name : anyName()).append((int) random.magnitude(1, 30));
         if (cluster.isBulk() && random.below(3) == 0) {

@@ -11,6 +11,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.stream.Gap;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class NamePoller {
     private static final Caller CALLER = Caller.unrestricted("poller");
     private static final PageQuery NEWEST =
-            new PageQuery(StartPosition.last(1), ReaderOptions.DEFAULT, 1, Duration.ZERO, 0);
+            new PageQuery(StartPosition.last(1), ReaderOptions.skipping(Gap.Reason.REMOVED), 1, Duration.ZERO, 0);
 
     private final SimCluster cluster;
     private final SimWorld world;

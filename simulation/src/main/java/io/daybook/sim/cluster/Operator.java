@@ -12,6 +12,7 @@ import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
@@ -56,6 +57,8 @@ final class Operator {
     private final int recordBytes;
     private final SimCluster.Client client;
     private final Set<String> repeatedDeletions = new TreeSet<>();
+    // The same for all streams of a run, because a request by name can reach a later stream.
+    private final CompactionPolicy compaction;
     private int fragmentations;
 
     Operator(SimCluster cluster, Catalog catalog) {
@@ -67,6 +70,10 @@ final class Operator {
         this.client = world.await(cluster.connect(cluster.newNode("operator")));
         // Under bulk load, an entry holds several records, and must still fit into a journal file.
         this.recordBytes = (int) random.magnitude(cluster.recordBytesMin(), cluster.isBulk() ? 8_000 : 40_000);
+        SimRandom keys = world.random("compaction");
+        this.compaction = keys.below(3) == 0
+                ? CompactionPolicy.ON.withDirtyRatio(keys.flip() ? 0 : 0.5).withTombstoneRetention(SHORT_AGE)
+                : CompactionPolicy.OFF;
     }
 
     /** Creates a stream with a random retention, unless the name is taken. */
@@ -78,6 +85,7 @@ final class Operator {
                 .withCodec(Codec.NONE)
                 .withEventTimes(random.flip())
                 .withRetention(anyRetention())
+                .withCompaction(compaction)
                 .withSegmentSizeMax(random.flip() ? DataSize.kibibytes(64) : DataSize.gibibytes(1));
         catalog.beginChange(name);
         LogStream stream = untilAcknowledged(
@@ -142,6 +150,14 @@ final class Operator {
         // The outcome does not matter: the truncation is permitted from now on, but not required.
         handle.truncate(StartPosition.offset(before));
         duplicateLater(() -> handle.truncate(StartPosition.offset(before)));
+    }
+
+    /** Sometimes requests a pass over a compacted stream, without waiting for the outcome. */
+    void maybeCompact(String name) {
+        TrackedStream stream = catalog.find(name);
+        if (stream != null && stream.isCompacted() && random.below(3) == 0) {
+            handle(name, stream).requestCompaction().whenComplete((info, failure) -> world.checkForBug(failure));
+        }
     }
 
     /** Sets a retention limit on a stream that has none. The existing segments may be much larger than the limit. */
@@ -222,7 +238,9 @@ final class Operator {
             if (restored.containsKey(name)) {
                 untilAcknowledged(
                         "configure " + name,
-                        () -> handle(name, stream).configure(config -> config.withRetention(stream.retention())));
+                        () -> handle(name, stream)
+                                .configure(config ->
+                                        config.withRetention(stream.retention()).withCompaction(compaction)));
                 long head = heads.getOrDefault(stream.handle().id(), 0L);
                 untilAcknowledged("truncate " + name, () -> handle(name, stream).truncate(StartPosition.offset(head)));
             } else if (stream.acknowledgedTail() > 0) {

@@ -5,6 +5,7 @@ import io.daybook.sim.SimClock;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
 import io.daybook.stream.Gap;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Retention;
@@ -12,10 +13,13 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -92,7 +96,12 @@ final class StreamChecks {
         for (Map.Entry<String, TrackedStream> each : catalog.streams().entrySet()) {
             StreamInfo info = describe(each.getKey());
             Retention retention = each.getValue().retention();
-            long bytes = info.recordCount() * each.getValue().payload("", 0).length();
+            long bytes = each.getValue().isCompacted()
+                    ? info.segments().stream()
+                            .filter(segment -> segment.startOffset() >= info.head())
+                            .mapToLong(StreamInfo.Segment::bytes)
+                            .sum()
+                    : info.recordCount() * each.getValue().payload("", 0).length();
             boolean expired = retention.ageMax().equals(Operator.SHORT_AGE)
                     && (info.recordCount() > 0
                             || info.segments().stream()
@@ -138,13 +147,15 @@ final class StreamChecks {
         SortedMap<Long, ReadRecord> records = read(name, StartPosition.offset(from), to);
         stream.acknowledgements().stream()
                 .filter(each -> each.offset() >= from && each.offset() < to)
+                // The record that has replaced a missing one can be outside the range.
+                .filter(each -> records.containsKey(each.offset()) || !stream.mayBeSuperseded(each))
                 .forEach(each -> checkRecord(stream, each, records, from));
     }
 
     private SortedMap<Long, ReadRecord> read(String name, StartPosition start, long tail) {
         SortedMap<Long, ReadRecord> records = new TreeMap<>();
-        try (StreamReader reader =
-                world.await(namespace.openReader(name, start, ReaderOptions.skipping(Gap.Reason.TRUNCATED)))) {
+        try (StreamReader reader = world.await(
+                namespace.openReader(name, start, ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED)))) {
             while (reader.offset() < tail) {
                 long offset = reader.offset();
                 world.await(reader.next((int) Math.min(1_000, tail - reader.offset()), 1 << 20, READ_TIMEOUT))
@@ -162,31 +173,52 @@ final class StreamChecks {
     private static void checkNoDuplicates(TrackedStream stream, Collection<ReadRecord> records) {
         Set<String> seen = new TreeSet<>();
         for (ReadRecord record : records) {
-            if (!seen.add(record.text())) {
+            if (!seen.add(identity(record.content()))) {
                 throw Invariant.RECORD_STORED.violation(
                         "offset %d of %s repeats an earlier record".formatted(record.offset(), stream));
             }
         }
     }
 
+    /** Returns the value of a record, or the header that identifies a tombstone. */
+    private static String identity(LogRecord record) {
+        byte[] value = record.value();
+        return new String(value != null ? value : record.headers().get(0).value(), StandardCharsets.UTF_8);
+    }
+
+    /** Compaction may remove a record if a newer one of its key remains, or if the key is deleted and none remains. */
+    private static boolean mayBeRemoved(
+            TrackedStream stream, Acknowledgement missing, SortedMap<Long, ReadRecord> records) {
+        byte[] key = stream.record(missing.producer(), missing.sequence()).key();
+        OptionalLong newest = records.values().stream()
+                .filter(each -> Arrays.equals(each.content().key(), key))
+                .mapToLong(ReadRecord::offset)
+                .max();
+        return newest.isPresent()
+                ? stream.mayBeSuperseded(missing) && newest.getAsLong() > missing.offset()
+                : stream.mayBeDeleted(missing);
+    }
+
     private void checkRecord(
             TrackedStream stream, Acknowledgement acknowledged, SortedMap<Long, ReadRecord> records, long head) {
-        String payload = stream.payload(acknowledged.producer(), acknowledged.sequence());
+        LogRecord sent = stream.record(acknowledged.producer(), acknowledged.sequence());
+        String identity = identity(sent);
         ReadRecord record = acknowledged.offset() >= 0
                 ? records.get(acknowledged.offset())
                 : records.values().stream()
-                        .filter(each -> each.text().equals(payload))
+                        .filter(each -> identity(each.content()).equals(identity))
                         .findFirst()
                         .orElse(null);
-        if (record == null && head > Math.max(0, acknowledged.offset())) {
+        if (record == null
+                && (head > Math.max(0, acknowledged.offset())
+                        || mayBeRemoved(stream, acknowledged, records.tailMap(head)))) {
             return;
         }
         // The first request for a duplicate may have been built for an earlier stream of the same name.
-        long eventTime =
-                stream.record(acknowledged.producer(), acknowledged.sequence()).eventTime();
         if (record == null
-                || !record.text().equals(payload)
-                || (!acknowledged.duplicate() && record.content().eventTime() != eventTime)) {
+                || !identity(record.content()).equals(identity)
+                || !Arrays.equals(record.content().key(), sent.key())
+                || (!acknowledged.duplicate() && record.content().eventTime() != sent.eventTime())) {
             throw Invariant.RECORD_STORED.violation("%s lacks %s".formatted(stream, acknowledged));
         }
         long nanos = (record.timestamp() - originMillis) * 1_000_000;

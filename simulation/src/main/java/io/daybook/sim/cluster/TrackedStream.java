@@ -2,14 +2,17 @@ package io.daybook.sim.cluster;
 
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.RecordHeader;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,7 @@ final class TrackedStream {
     private Retention retention;
     private final int recordBytes;
     private final boolean eventTimes;
+    private final boolean compacted;
     private final SortedMap<String, List<Acknowledgement>> acknowledged = new TreeMap<>();
     private long truncatedBefore;
     private boolean deletionRequested;
@@ -44,6 +48,7 @@ final class TrackedStream {
         this.handle = handle;
         this.retention = config.retention();
         this.eventTimes = config.eventTimes();
+        this.compacted = config.compaction().enabled();
         this.recordBytes = recordBytes;
     }
 
@@ -62,7 +67,41 @@ final class TrackedStream {
 
     LogRecord record(String producer, long sequence) {
         LogRecord record = LogRecord.of(payload(producer, sequence));
+        if (compacted) {
+            byte[] key = (producer + " " + keyNumber(sequence)).getBytes(StandardCharsets.UTF_8);
+            record = isTombstone(sequence)
+                    ? LogRecord.tombstone(key).withHeader(RecordHeader.of("id", producer + " " + sequence))
+                    : record.withKey(key);
+        }
         return eventTimes ? record.withEventTime(eventTime(sequence)) : record;
+    }
+
+    boolean isCompacted() {
+        return compacted;
+    }
+
+    /** Each producer has its own keys. It writes three of them in turn, four times each, and then the next three. */
+    private static long keyNumber(long sequence) {
+        return sequence / 12 * 3 + sequence % 3;
+    }
+
+    private static boolean isTombstone(long sequence) {
+        return sequence % 5 == 4;
+    }
+
+    /** Returns whether the producer may have sent a later record with the same key. */
+    boolean mayBeSuperseded(Acknowledgement record) {
+        return sequencesOfKeyFrom(record).count() > 1;
+    }
+
+    /** Returns whether this record, or a later one that may have been sent, is a tombstone for its key. */
+    boolean mayBeDeleted(Acknowledgement record) {
+        return sequencesOfKeyFrom(record).anyMatch(TrackedStream::isTombstone);
+    }
+
+    private LongStream sequencesOfKeyFrom(Acknowledgement record) {
+        return LongStream.rangeClosed(record.sequence(), nextSequence(record.producer()))
+                .filter(sequence -> compacted && keyNumber(sequence) == keyNumber(record.sequence()));
     }
 
     /** Event times are not in order. */

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -47,6 +48,7 @@ final class SimLedgers {
     // The writers of the ledgers that have not been deleted.
     private final TreeMap<Long, Handle> handles = new TreeMap<>();
     private final AtomicInteger openReaders = new AtomicInteger();
+    private Consumer<SimLedger> onStored = ledger -> {};
     private long nextId = 1;
     private int createsToFail;
     private int appendFailurePerMille;
@@ -73,6 +75,11 @@ final class SimLedgers {
     /** Makes the appends and other requests of the selected loops fail. An append may still arrive. */
     void cutOff(Predicate<Loop> loops) {
         calls.cutOff(loops);
+    }
+
+    /** Calls {@code listener} each time a ledger has got another entry. */
+    void onStored(Consumer<SimLedger> listener) {
+        onStored = listener;
     }
 
     void failCreates(int n) {
@@ -420,6 +427,7 @@ final class SimLedgers {
                 return;
             }
             stored.entries.add(sent.bytes);
+            onStored.accept(stored);
             stored.confirm(sent.confirmed);
             if (acksHeld) {
                 held.add(sent);

@@ -125,12 +125,21 @@ final class StreamWorld {
 
     /** Starts a janitor with the given timing, whose metadata operations go through {@code intercept}. */
     Janitor janitor(JanitorConfig timing, UnaryOperator<MetaStore> intercept) {
-        SimNode node = sim.node("janitor");
+        return janitorOn("janitor", timing, intercept);
+    }
+
+    /** Starts a janitor in the process {@code name}. */
+    Janitor janitorOn(String name) {
+        return janitorOn(name, JanitorConfig.of(config.writer()), UnaryOperator.identity());
+    }
+
+    private Janitor janitorOn(String name, JanitorConfig timing, UnaryOperator<MetaStore> intercept) {
+        SimNode node = sim.node(name);
         Loops loops = node.loops("janitor", 1);
         MetaStore store = intercept.apply(node.metaStore());
         StreamNodes streams = new StreamNodes(store, layout(), config.recordSegmentsMax());
-        Janitor janitor = new Janitor(
-                store, layout(), streams, ledgers.client(loops), timing, "janitor", node.entropy(), loops.of(0));
+        Janitor janitor =
+                new Janitor(store, layout(), streams, ledgers.client(loops), timing, name, node.entropy(), loops.of(0));
         janitor.start(rewriteLimits);
         return janitor;
     }
