@@ -105,7 +105,7 @@ export class RecordBrowser extends RecordPage {
   }
 
   #read(parameters, signal) {
-    return request(streamPath(this.stream, "/records", parameters), { signal });
+    return request(streamPath(this.stream, "/records", { ...parameters, skip: "removed" }), { signal });
   }
 
   async #bounds(signal) {
@@ -121,12 +121,13 @@ export class RecordBrowser extends RecordPage {
     let page = await this.#read({ ...(truncated ? { from: "head" } : position), limit }, signal);
     const start = page.records.length > 0 ? exact(page.records[0], "offset") : exact(page, "next");
     const records = [];
-    for (let received = 0; ; ) {
+    for (let received = 0, searched = 0; ; ) {
       records.push(...this.matches(page.records));
       received += characters(page.records);
+      searched += page.records.length;
       const end = exact(page, "next");
       if (records.length > PAGE_SIZE) return { records: records.slice(0, PAGE_SIZE), start, end: exact(records[PAGE_SIZE], "offset"), head };
-      const exhausted = page.records.length === 0 || end >= exact(page, "tail") || end - start >= SEARCH_RECORDS_MAX || received >= CHARACTERS_MAX;
+      const exhausted = page.records.length === 0 || end >= exact(page, "tail") || searched >= SEARCH_RECORDS_MAX || received >= CHARACTERS_MAX;
       if (exhausted || records.length === PAGE_SIZE) return { records, start, end, head };
       page = await this.#read({ from: end, limit }, signal);
     }
@@ -140,14 +141,20 @@ export class RecordBrowser extends RecordPage {
     let batch = batchMax;
     let start = end;
     let records = [];
-    for (let received = 0; start > head && records.length < PAGE_SIZE && end - start < SEARCH_RECORDS_MAX && received < CHARACTERS_MAX; ) {
+    for (let received = 0, searched = 0; start > head && records.length < PAGE_SIZE && searched < SEARCH_RECORDS_MAX && received < CHARACTERS_MAX; ) {
       const from = max(head, start - batch);
-      const page = await this.#read({ from, limit: start - from, minOffset: start }, signal);
+      const page = await this.#read({ from, limit: min(batchMax, start - from), minOffset: start }, signal);
       received += characters(page.records);
       if (exact(page, "next") >= start) {
-        records = [...this.matches(page.records), ...records];
+        const found = page.records.filter((record) => exact(record, "offset") < start);
+        records = [...this.matches(found), ...records];
+        searched += found.length;
+        // A compacted stream can have long holes, so the range grows while it has few records.
+        if (found.length >= start - from) batch = min(batchMax, batch + 1n);
+        else if (2 * found.length <= batchMax) batch *= 2n;
         start = from;
-        batch = min(batchMax, batch + 1n);
+      } else if (start - from > batchMax) {
+        batch = (start - from) / 2n;
       } else if (page.records.length > 0) {
         // The size limit of a response ended the page before it reached the records that were already read.
         batch = BigInt(page.records.length);

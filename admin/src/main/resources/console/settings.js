@@ -3,17 +3,23 @@
 import { exact, request, streamPath } from "./api.js";
 import { confirmDeletion, field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { time } from "./format.js";
+import { bytes, time } from "./format.js";
 import { properties, streamHref, table } from "./parts.js";
 
 const BOOLEAN = ["false", "true"];
 
 // The settings by their names in the HTTP API. A fixed setting cannot be changed after the stream is created.
+// Zero means unlimited, except with literalZero.
 const SETTINGS = {
   retentionAge: { label: "Retention age", help: "Older records are deleted. For example 7d; 0s is unlimited." },
   retentionSize: { label: "Retention size", help: "The oldest records beyond this size are deleted. For example 10GiB; 0B is unlimited." },
   retentionUnread: { label: "Keep unread records", help: "Whether retention keeps records that a consumer has not read.", options: BOOLEAN },
   retentionUnreadSize: { label: "Unread size limit", help: "The size beyond which unread records are deleted too; 0B is unlimited." },
+  compact: { label: "Key compaction", help: "Whether older records of the same key are removed. Records then need keys, and readers must accept holes.", options: BOOLEAN },
+  compactionLagMin: { label: "Minimum compaction lag", help: "Younger segments are not compacted.", literalZero: true },
+  compactionLagMax: { label: "Maximum compaction lag", help: "An uncompacted segment of this age starts a pass; 0s is unlimited." },
+  compactionDirtyRatio: { label: "Dirty ratio", help: "The share of uncompacted bytes that starts a pass, from 0 to 1." },
+  tombstoneRetention: { label: "Tombstone retention", help: "How long a tombstone outlives the older values of its key.", literalZero: true },
   replication: { label: "Replication", help: "Ensemble size, write quorum and ack quorum of new segments." },
   codec: { label: "Compression", help: "The compression of record batches.", options: ["NONE", "LZ4", "ZSTD"] },
   segmentSize: { label: "Segment size", help: "The size at which a new segment starts." },
@@ -32,20 +38,29 @@ const displayed = (settings, key) => String(key === "initialOffset" ? exact(sett
 /** Renders the settings of a stream. Calls refresh() after the user has changed them. */
 export const settingsTab = (stream, refresh) => [
   properties(["Stream id", h("code", null, stream.id)], ["Created", time(stream.created)], ["Writer", stream.owner || "none"]),
+  stream.compaction && compactionStatus(stream.compaction),
   h("div.toolbar", null, h("button", { onclick: () => editSettings(stream, refresh) }, "Edit settings"), h("button.danger", { onclick: () => deleteStream(stream) }, "Delete stream")),
   table(
     "Settings",
     [{ title: "Setting" }, { title: "Value" }, { title: "Description" }],
-    Object.entries(SETTINGS).map(([key, { label, help }]) => ({ key, cells: [label, /^0[sB]$/.test(stream.settings[key]) ? "unlimited" : h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
+    Object.entries(SETTINGS).map(([key, { label, help, literalZero }]) => ({ key, cells: [label, !literalZero && /^0[sB]$/.test(stream.settings[key]) ? "unlimited" : h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
   ),
 ];
+
+const compactionStatus = (status) =>
+  properties(
+    ["Compacted before offset", String(exact(status, "cleanOffset"))],
+    ["Uncompacted closed segments", bytes(status.uncompactedBytes)],
+    status.requested && ["Requested pass", `${status.passPercent}% complete`],
+    status.failure && ["Last pass failed", status.failure],
+  );
 
 function editSettings(stream, refresh) {
   const editable = Object.entries(SETTINGS).filter(([, setting]) => !setting.fixed);
   openDialog({
     heading: `Settings of ${stream.name}`,
     fields: () => [
-      h("p", null, "A lower retention limit deletes records permanently. Retention and segment limits apply immediately; other settings apply when a writer next opens the stream."),
+      h("p", null, "Key compaction and a lower retention limit delete records permanently. Compaction, retention and segment limits apply immediately; other settings apply when a writer next opens the stream."),
       h("div.columns", null, editable.map(([key, { label, help, options }]) => field(key, label, { help, options, value: displayed(stream.settings, key), required: true }))),
     ],
     action: "Save",

@@ -52,7 +52,7 @@ export function view() {
   return [
     pageHeader(name, {
       parent: stream?.topic ? [topicHref(stream.topic, "partitions"), `Topic ${stream.topic}`] : ["#/streams", "Streams"],
-      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.sealed && h("span.word", null, "sealed")],
+      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.compaction && h("span.word", null, "compacted"), stream?.sealed && h("span.word", null, "sealed")],
       actions: stream && !stream.sealed && h("button", { onclick: () => appendRecord(stream, onAppended) }, "Append record"),
     }),
     whenLoaded(source, (data) => [
@@ -67,10 +67,12 @@ function onAppended() {
   selected?.browser?.follow();
 }
 
+const recordsLabel = (stream) => (stream.compaction ? "Records, at most" : "Records");
+
 function summary(stream, { status, recordsPerSecond }) {
   const [head, tail] = [exact(stream, "head"), exact(stream, "tail")];
   return figures(
-    ["Records", count(tail - head), tail > head ? `offsets ${head} to ${tail - 1n}` : `next offset ${tail}`],
+    [recordsLabel(stream), count(tail - head), tail > head ? `offsets ${head} to ${tail - 1n}` : `next offset ${tail}`],
     ["Size", bytes(status.bytes), `in ${plural(stream.segments, "segment")}`],
     ...commonFigures(status, recordsPerSecond),
   );
@@ -112,7 +114,7 @@ function segments(stream, details) {
     h("p.quiet", null, `Each segment is stored in one ledger. ${ledgers.length > SEGMENTS_MAX ? `The newest ${SEGMENTS_MAX} of ${count(ledgers.length)} are shown.` : "The newest segment comes first."}`),
     table(
       "Segments",
-      [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: "Records", number: true }, { title: "Size", number: true }],
+      [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: recordsLabel(stream), number: true }, { title: "Size", number: true }],
       ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: String(each.ledger), cells: [ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
     ),
   ];

@@ -117,8 +117,9 @@ export class TopicBrowser extends RecordPage {
     const omitted = new Map();
     const nextOffset = ({ index }) => position[index] - (forward ? 0n : 1n);
     const peek = async (partition, size) => {
-      const offset = nextOffset(partition);
-      times[partition.index] = offset >= partition.head && offset < partition.tail ? await this.#cache.timestamp(partition, offset, size, signal) : undefined;
+      const { offset, timestamp } = await this.#cache.nearest(partition, nextOffset(partition), size, signal);
+      position[partition.index] = forward ? offset : offset + 1n;
+      times[partition.index] = timestamp;
     };
     const omitOnFailure = (partition, read) =>
       read().catch((failure) => {
@@ -142,8 +143,10 @@ export class TopicBrowser extends RecordPage {
       if (!partition) break;
       await omitOnFailure(partition, async () => {
         const record = await this.#cache.record(partition, nextOffset(partition), batch, signal);
-        records.push(...this.matches([record]));
-        searched++;
+        if (record) {
+          records.push(...this.matches([record]));
+          searched++;
+        }
         position[partition.index] += step;
         await peek(partition, batch);
       });

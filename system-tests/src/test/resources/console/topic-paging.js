@@ -2,6 +2,7 @@
 // It replaces fetch and setTimeout, so it needs a page without the console.
 return (async () => {
   const { TopicBrowser } = await import("/console/topic-browser.js");
+  const { RecordBrowser } = await import("/console/record-browser.js");
   const failed = [];
   const check = (name, ok) => ok || failed.push(name);
   const schedule = setTimeout;
@@ -11,16 +12,22 @@ return (async () => {
   let partitions;
   let text = "";
   let sent = 0;
+  // The offsets that compaction has left in every partition.
+  let survivors;
+  let requests = 0;
   globalThis.fetch = async (path) => {
     const url = new URL(path, "http://localhost");
     const [index, from, limit] = ["id", "from", "limit"].map((name) => Number(url.searchParams.get(name)));
-    const { head = 0, down } = partitions[index];
+    const { head = 0, tail, down } = partitions[index];
+    requests++;
+    if (!url.pathname.endsWith("/records")) return { ok: true, text: async () => JSON.stringify({ head, tail }) };
     if (down || from < head) return { ok: false, json: async () => ({ detail: "unreadable" }) };
     const length = Math.min(limit, Math.ceil((4 << 20) / text.length));
+    const offsets = survivors?.filter((offset) => offset >= from).slice(0, length) ?? Array.from({ length }, (unused, i) => from + i);
     // Many records have the same time, within a partition and across partitions.
-    const records = Array.from({ length }, (unused, i) => ({ offset: from + i, timestamp: Math.floor((from + i) / 7), text }));
+    const records = offsets.map((offset) => ({ offset, timestamp: Math.floor(offset / 7), text }));
     sent += length;
-    return { ok: true, text: async () => JSON.stringify({ records }) };
+    return { ok: true, text: async () => JSON.stringify({ records, next: offsets.length < length ? tail : offsets.at(-1) + 1, tail }) };
   };
 
   let browser;
@@ -71,6 +78,16 @@ return (async () => {
   browser.update(rows());
   check("finds no older records in an added partition", eachOnce(await move("older"), 10));
   check("finds the records of an added partition", eachOnce(await rest("newer"), 55));
+
+  survivors = Array.from({ length: 300 }, (unused, i) => (i < 150 ? 5 + i : 1e9 + i * i));
+  requests = 0;
+  check("pages backward over holes", eachOnce([...(await open(2e9, 2e9)), ...(await rest("older"))], 600));
+  check("pages forward over holes", eachOnce([...(await move("oldest")), ...(await rest("newer"))], 600));
+  browser = new RecordBrowser({ name: "t", id: "0" }, "0", () => {});
+  check("pages a stream forward over holes", eachOnce([...(await shown()), ...(await rest("newer"))], 300));
+  check("pages a stream backward over holes", eachOnce(await rest("older"), 300));
+  check("crosses long holes with few requests", requests < 1000);
+  survivors = undefined;
 
   text = "x".repeat(1 << 20);
   sent = 0;

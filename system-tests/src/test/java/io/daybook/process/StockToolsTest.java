@@ -67,7 +67,7 @@ class StockToolsTest {
                     System.out.println("appended to " + appended.getLastOffset());
 
                     var page = records.readRecords(
-                            name, created.getId(), "head", null, null, null, null, null, 10, null, 2L, null, null, null);
+                            name, created.getId(), "head", null, null, null, null, null, 10, null, 2L, null, null, null, null);
                     System.out.println("read " + page.getRecords().get(0).getText() + " and "
                             + java.util.Arrays.toString(page.getRecords().get(1).getValue()));
 

@@ -178,7 +178,10 @@ class OperationsMatrixTest {
                 AdminGrpc.getFenceMethod(),
                 Permission.APPEND,
                 FenceRequest.newBuilder().setStream(STREAM).build());
-        row(AdminGrpc.getCompactMethod(), Permission.TRUNCATE, CompactRequest.newBuilder().setStream(STREAM).build());
+        row(
+                AdminGrpc.getCompactMethod(),
+                Permission.TRUNCATE,
+                CompactRequest.newBuilder().setStream(STREAM).build());
         row(AdminGrpc.getSealMethod(), Permission.OWN, stream);
         row(
                 AdminGrpc.getForceCloseMethod(),

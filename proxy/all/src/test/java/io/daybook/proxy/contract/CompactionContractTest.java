@@ -39,11 +39,19 @@ class CompactionContractTest extends ClientContract {
     static LogStream createCompacted(Daybook client, String name) {
         LogStream stream = await(client.async().create(name, COMPACTED));
         try (LogWriter writer = client.openWriter(name)) {
-            writer.append("abaaaac".chars().mapToObj(key -> keyed(Character.toString(key))).toList(), AppendOptions.DEFAULT);
+            writer.append(
+                    "abaaaac"
+                            .chars()
+                            .mapToObj(key -> keyed(Character.toString(key)))
+                            .toList(),
+                    AppendOptions.DEFAULT);
         }
         Awaiting.until("the records are readable", () -> await(stream.tail()) == 7);
         await(stream.requestCompaction());
-        Awaiting.until("the pass ends", () -> !Objects.requireNonNull(await(stream.describe()).compaction()).requested());
+        Awaiting.until(
+                "the pass ends",
+                () -> !Objects.requireNonNull(await(stream.describe()).compaction())
+                        .requested());
         return stream;
     }
 
@@ -76,7 +84,9 @@ class CompactionContractTest extends ClientContract {
             writer.append(keyed("a"));
             assertThat(await(reader.next()).size()).isEqualTo(1);
             for (StartPosition start : List.of(StartPosition.head(), StartPosition.tail())) {
-                assertThatFailureOf(stream.openReader(start)).isInstanceOf(StreamException.Unsupported.class).hasMessageContaining("Gap.Reason.REMOVED");
+                assertThatFailureOf(stream.openReader(start))
+                        .isInstanceOf(StreamException.Unsupported.class)
+                        .hasMessageContaining("Gap.Reason.REMOVED");
             }
         }
     }
@@ -84,7 +94,11 @@ class CompactionContractTest extends ClientContract {
     @Test
     void turnsCompactionOnForExistingStream() {
         LogStream stream = await(namespace.create(name));
-        CompactionPolicy policy = CompactionPolicy.ON.withLagMin(Duration.ofHours(1)).withLagMax(Duration.ofHours(2)).withDirtyRatio(0).withTombstoneRetention(Duration.ZERO);
+        CompactionPolicy policy = CompactionPolicy.ON
+                .withLagMin(Duration.ofHours(1))
+                .withLagMax(Duration.ofHours(2))
+                .withDirtyRatio(0)
+                .withTombstoneRetention(Duration.ZERO);
         assertThat(await(stream.describe()).compaction()).isNull();
         assertThatFailureOf(stream.requestCompaction()).isInstanceOf(StreamException.Invalid.class);
 
@@ -105,7 +119,9 @@ class CompactionContractTest extends ClientContract {
             long offset = 0;
             for (int i = 0; i < results.size(); i++) {
                 if (i % 100 == 50) {
-                    assertThatFailureOf(results.get(i)).isInstanceOf(StreamException.Invalid.class).hasMessageContaining("needs a key");
+                    assertThatFailureOf(results.get(i))
+                            .isInstanceOf(StreamException.Invalid.class)
+                            .hasMessageContaining("needs a key");
                 } else {
                     assertThat(await(results.get(i)).firstOffset()).isEqualTo(offset++);
                 }

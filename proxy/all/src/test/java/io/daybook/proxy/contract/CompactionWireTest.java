@@ -46,11 +46,16 @@ class CompactionWireTest {
     }
 
     private static AggregatedHttpResponse get(String suffix, String type) {
-        return WebClient.of(URL).blocking().execute(RequestHeaders.of(HttpMethod.GET, "/v1/streams/" + NAME + suffix, "accept", type));
+        return WebClient.of(URL)
+                .blocking()
+                .execute(RequestHeaders.of(HttpMethod.GET, "/v1/streams/" + NAME + suffix, "accept", type));
     }
 
     private static String send(HttpMethod method, String target, String json) {
-        return WebClient.of(URL).blocking().execute(RequestHeaders.of(method, "/v1/streams/" + target, "content-type", "application/json"), json).contentUtf8();
+        return WebClient.of(URL)
+                .blocking()
+                .execute(RequestHeaders.of(method, "/v1/streams/" + target, "content-type", "application/json"), json)
+                .contentUtf8();
     }
 
     @Test
@@ -61,7 +66,9 @@ class CompactionWireTest {
             }
         }
         assertThat(get("/records?skip=2").status().code()).isEqualTo(400);
-        assertThatThrownBy(() -> data.read(ReadRequest.newBuilder().setStream(NAME).setStored(true).build())).hasMessageContainingAll("UNIMPLEMENTED", "REMOVED");
+        assertThatThrownBy(() -> data.read(
+                        ReadRequest.newBuilder().setStream(NAME).setStored(true).build()))
+                .hasMessageContainingAll("UNIMPLEMENTED", "REMOVED");
     }
 
     @Test
@@ -70,7 +77,11 @@ class CompactionWireTest {
 
         assertThat(page.contentUtf8()).contains("\"offset\":1", "\"offset\":5", "\"next\":6");
         assertThat(page.headers().get("link")).contains("from=6", "skip=removed");
-        assertThat(get("/records?skip=removed&from=head", "text/event-stream").contentUtf8().lines()).filteredOn(line -> line.startsWith("id: ")).containsExactly("id: 1", "id: 5", "id: 6");
+        assertThat(get("/records?skip=removed&from=head", "text/event-stream")
+                        .contentUtf8()
+                        .lines())
+                .filteredOn(line -> line.startsWith("id: "))
+                .containsExactly("id: 1", "id: 5", "id: 6");
     }
 
     @Test
@@ -81,23 +92,37 @@ class CompactionWireTest {
 
     @Test
     void endsAndResolvesInHole() {
-        ReadRequest request = ReadRequest.newBuilder().setStream(NAME).addSkip(Gap.Reason.REMOVED).setUntil(4).build();
+        ReadRequest request = ReadRequest.newBuilder()
+                .setStream(NAME)
+                .addSkip(Gap.Reason.REMOVED)
+                .setUntil(4)
+                .build();
         List<Record> followed = new ArrayList<>();
         data.readSession(request).forEachRemaining(response -> followed.addAll(response.getRecordsList()));
 
         assertThat(followed).extracting(Record::getOffset).containsExactly(1L);
         assertThat(data.read(request).getRecordsList()).isEqualTo(followed);
-        ResolveRequest resolve = ResolveRequest.newBuilder().setStream(NAME).setPosition(Position.newBuilder().setOffset(3)).build();
+        ResolveRequest resolve = ResolveRequest.newBuilder()
+                .setStream(NAME)
+                .setPosition(Position.newBuilder().setOffset(3))
+                .build();
         assertThat(data.resolve(resolve).getOffset()).isEqualTo(3);
     }
 
     @Test
     void keepsSettingsThatOlderClientDoesNotKnow() {
         AdminGrpc.AdminBlockingStub admin = GrpcClients.newClient(URL, AdminGrpc.AdminBlockingStub.class);
-        Config current = admin.describe(StreamRequest.newBuilder().setStream(NAME).build()).getConfig();
+        Config current = admin.describe(
+                        StreamRequest.newBuilder().setStream(NAME).build())
+                .getConfig();
         Config known = current.toBuilder().clearCompaction().build();
 
-        Config changed = admin.configure(ConfigureRequest.newBuilder().setStream(NAME).setBefore(known).setAfter(known.toBuilder().setCodec("NONE")).build()).getConfig();
+        Config changed = admin.configure(ConfigureRequest.newBuilder()
+                        .setStream(NAME)
+                        .setBefore(known)
+                        .setAfter(known.toBuilder().setCodec("NONE"))
+                        .build())
+                .getConfig();
 
         assertThat(changed).isEqualTo(current.toBuilder().setCodec("NONE").build());
     }
@@ -105,10 +130,12 @@ class CompactionWireTest {
     @Test
     void configuresAndRequestsCompactionOverHttp() {
         String name = ClientContract.newName();
-        String settings = "\"compact\":true,\"compactionLagMin\":\"1h\",\"compactionLagMax\":\"2h\",\"compactionDirtyRatio\":0.25,\"tombstoneRetention\":\"3h\"";
+        String settings =
+                "\"compact\":true,\"compactionLagMin\":\"1h\",\"compactionLagMax\":\"2h\",\"compactionDirtyRatio\":0.25,\"tombstoneRetention\":\"3h\"";
         send(HttpMethod.PUT, name, "{" + settings + "}");
 
-        for (String invalid : List.of("{\"compactionDirtyRatio\":2}", "{\"compactionDirtyRatio\":\"1d\"}", "{\"compactionLagMin\":\"3h\"}")) {
+        for (String invalid : List.of(
+                "{\"compactionDirtyRatio\":2}", "{\"compactionDirtyRatio\":\"1d\"}", "{\"compactionLagMin\":\"3h\"}")) {
             assertThat(send(HttpMethod.PATCH, name, invalid)).contains("INVALID");
         }
         assertThat(send(HttpMethod.POST, name + ":compact", "")).contains(settings, "\"cleanOffset\":0");

@@ -20,6 +20,7 @@ import io.daybook.namespace.SharedCluster;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
@@ -390,6 +391,15 @@ class OptionsContractTest extends ClientContract {
         Awaiting.until(
                 "the record is accepted",
                 () -> !isRefused(() -> writer.append(new byte[2 << 20]), StreamException.TooLarge.class));
+    }
+
+    @Test
+    @Covers("compaction")
+    void requiresKeysInCompactedStream() {
+        try (LogWriter writer = writerOf(StreamConfig.DEFAULT.withCompaction(CompactionPolicy.ON))) {
+            assertThat(isRefused(() -> writer.append("a"), StreamException.Invalid.class))
+                    .isTrue();
+        }
     }
 
     @Test

@@ -254,7 +254,9 @@ public final class ProxyNamespace extends ResolvingNamespace {
             throw new StreamException.Unsupported(
                     change + " without properties, because the proxy does not support them; upgrade the proxy", null);
         }
-        if (requested.hasCompaction() && !applied.hasCompaction() && !requested.getCompaction().equals(Messages.of(CompactionPolicy.OFF))) {
+        if (requested.hasCompaction()
+                && !applied.hasCompaction()
+                && !requested.getCompaction().equals(Messages.of(CompactionPolicy.OFF))) {
             throw new StreamException.Unsupported(
                     change + " without compaction, because the proxy does not support it; upgrade the proxy", null);
         }

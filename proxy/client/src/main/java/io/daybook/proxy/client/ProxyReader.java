@@ -481,8 +481,8 @@ final class ProxyReader implements StreamReader {
         private final String requestedName = stream.name();
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
         private final boolean wide;
-private final boolean acceptsHoles;
-private final boolean resumed = opened.isDone();
+        private final boolean acceptsHoles;
+        private final boolean resumed = opened.isDone();
         private int requested = 1;
         private boolean responded;
         private long respondedNanos;
@@ -492,7 +492,7 @@ private final boolean resumed = opened.isDone();
         private boolean delivered;
 
         Session(ProxyConnection proxy, boolean wide, boolean acceptsHoles) {
-this.acceptsHoles = acceptsHoles;
+            this.acceptsHoles = acceptsHoles;
             this.proxy = proxy;
             this.wide = wide;
             this.connection = wide ? proxy : proxy.narrow();
@@ -543,7 +543,7 @@ this.acceptsHoles = acceptsHoles;
             }
             requested--;
             ReadChunk received = new ReadChunk(response, stream.id(), nextOffset, options, resumed);
-reportedTail = Math.max(reportedTail, response.getTail());
+            reportedTail = Math.max(reportedTail, response.getTail());
             nextOffset = received.next();
             onChunk(received, this);
         }

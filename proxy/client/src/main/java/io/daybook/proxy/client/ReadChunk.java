@@ -172,11 +172,7 @@ final class ReadChunk {
         if (last && endOfStream && pageEnd == next) {
             records = new Records(records.records(), true, records.gaps(), records.batches());
         }
-        return new Page(
-                records,
-                pageEnd,
-                stored.isEmpty() ? heapBytes : responseBytes,
-                last);
+        return new Page(records, pageEnd, stored.isEmpty() ? heapBytes : responseBytes, last);
     }
 
     private List<Gap> gapsFrom(long offset) {
@@ -203,7 +199,9 @@ final class ReadChunk {
             List<ReadRecord> part = batch.records(decodedEnd, heapBytesMax - decodedBytes);
             records.addAll(part);
             decodedBytes += ClientMemory.heapBytes(part);
-            decodedEnd = part.isEmpty() ? batch.header().endOffset() : part.get(part.size() - 1).offset() + 1;
+            decodedEnd = part.isEmpty()
+                    ? batch.header().endOffset()
+                    : part.get(part.size() - 1).offset() + 1;
             if (decodedEnd == batch.header().endOffset()) {
                 encoded.remove();
             }

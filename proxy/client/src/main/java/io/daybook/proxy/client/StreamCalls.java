@@ -403,7 +403,14 @@ final class StreamCalls {
     }
 
     CompletableFuture<StreamInfo> requestCompaction() {
-        return this.<Stream>send((proxy, response) -> proxy.admin().compact(CompactRequest.newBuilder().setStream(name).setId(id.value()).build(), response)).thenApply(Messages::info);
+        return this.<Stream>send((proxy, response) -> proxy.admin()
+                        .compact(
+                                CompactRequest.newBuilder()
+                                        .setStream(name)
+                                        .setId(id.value())
+                                        .build(),
+                                response))
+                .thenApply(Messages::info);
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {

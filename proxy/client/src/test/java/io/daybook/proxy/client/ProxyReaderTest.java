@@ -3,6 +3,7 @@ package io.daybook.proxy.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.ReadRequest;
@@ -11,6 +12,11 @@ import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.TailRequest;
 import io.daybook.proxy.proto.TailResponse;
 import io.daybook.proxy.wire.Failures;
+import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.Codec;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
@@ -19,9 +25,16 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
+import io.daybook.stream.record.BatchStamp;
+import io.daybook.stream.record.OpenBatch;
+import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.RecordCursor;
+import io.daybook.stream.record.SparseBatchBuilder;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -31,6 +44,7 @@ import org.junit.jupiter.api.Test;
 
 class ProxyReaderTest {
     private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
+    private final Queue<ReadRequest> requests = new ConcurrentLinkedQueue<>();
     private final CompletableFuture<StreamObserver<TailResponse>> tailQuery = new CompletableFuture<>();
 
     /** A proxy that first runs the scripted sessions. Every later session delivers one record. */
@@ -42,6 +56,7 @@ class ProxyReaderTest {
 
         @Override
         public void readSession(ReadRequest request, StreamObserver<ReadResponse> client) {
+            requests.add(request);
             Consumer<StreamObserver<ReadResponse>> scripted = sessions.poll();
             if (scripted != null) {
                 scripted.accept(client);
@@ -71,12 +86,16 @@ class ProxyReaderTest {
     }
 
     private StreamReader open() {
+        return open(ReaderOptions.DEFAULT);
+    }
+
+    private StreamReader open(ReaderOptions options) {
         StreamCalls stream = new StreamCalls(proxy.pool(), new StreamId(7), "s");
         return proxy.call(() -> new ProxyReader(
                         proxy.pool(),
                         stream,
                         StartPosition.head(),
-                        ReaderOptions.DEFAULT,
+                        options,
                         ClientMemory.ofHeap().newReader(),
                         closed -> {})
                 .open());
@@ -91,6 +110,78 @@ class ProxyReaderTest {
 
     private void scriptRejection(StreamException failure) {
         sessions.add(client -> client.onError(Failures.of(failure)));
+    }
+
+    /** Returns a response of a stream with the tail 40, with one batch that has only the {@code kept} offsets. */
+    private static ReadResponse.Builder sparse(long from, long to, Long... kept) {
+        OpenBatch open = new OpenBatch(UnpooledByteBufAllocator.DEFAULT, from, false, false, 0);
+        for (long offset = from; offset < to; offset++) {
+            open.add(LogRecord.of("value"));
+        }
+        SparseBatchBuilder builder = new SparseBatchBuilder(1, from, Codec.NONE, 1 << 20);
+        try (RecordBatch dense = open.seal(new BatchStamp(7, 1, 1, 0, false, 1, 0, 0), Codec.NONE)) {
+            builder.add(RecordCursor.of(dense.stored()), record -> List.of(kept).contains(record.offset()));
+        }
+        return ReadResponse.newBuilder()
+                .addBatches(ByteString.copyFrom(builder.finish().get(0).stored().bytes()))
+                .setNext(to)
+                .setTail(40);
+    }
+
+    @Test
+    void reportsOnlyHolesThatNoRecordFollows() {
+        Gap lost = new Gap(30, 35, Gap.Reason.LOST);
+        sessions.add(client -> {
+            client.onNext(ReadResponse.getDefaultInstance());
+            client.onNext(sparse(0, 10, 3L).build());
+            client.onNext(sparse(10, 20).build());
+            client.onNext(sparse(20, 30, 25L).build());
+            client.onNext(
+                    sparse(35, 40, 36L).addGaps(Messages.of(lost)).setEnd(true).build());
+        });
+        StreamReader reader = open(ReaderOptions.skipping(Gap.Reason.values()));
+
+        for (long offset : new long[] {3, 25, 36}) {
+            Records records = Awaiting.real(reader.next());
+            assertThat(records).extracting(ReadRecord::offset).containsExactly(offset);
+            assertThat(records.gaps())
+                    .isEqualTo(offset == 36 ? List.of(new Gap(26, 30, Gap.Reason.REMOVED), lost) : List.of());
+            assertThat(records.endOfStream()).isFalse();
+            assertThat(reader.offset()).isEqualTo(offset + 1);
+        }
+        Records last = Awaiting.real(reader.next());
+        assertThat(last.gaps()).containsExactly(new Gap(37, 40, Gap.Reason.REMOVED));
+        assertThat(last.endOfStream()).isTrue();
+        assertThat(reader.offset()).isEqualTo(40);
+    }
+
+    @Test
+    void repeatsNoStoredRecordsAfterBatchBoundariesHaveMoved() {
+        sessions.add(client -> {
+            client.onNext(ReadResponse.getDefaultInstance());
+            client.onNext(sparse(0, 10, 3L).build());
+            client.onCompleted();
+        });
+        sessions.add(client -> {
+            client.onNext(ReadResponse.newBuilder().setNext(10).build());
+            client.onNext(sparse(0, 40, 3L, 39L).build());
+        });
+        StreamReader reader = open(ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true));
+        Awaiting.real(reader.next());
+
+        assertThat(Awaiting.real(reader.next()).batches().get(0).firstOffset()).isEqualTo(10);
+    }
+
+    @Test
+    void readsThroughProxyThatDoesNotKnowHoles() {
+        scriptRejection(new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST or CORRUPT"));
+
+        assertThat(Awaiting.real(
+                        open(ReaderOptions.skipping(Gap.Reason.values())).next()))
+                .hasSize(1);
+        assertThat(requests)
+                .extracting(request -> Messages.options(request).skipped().contains(Gap.Reason.REMOVED))
+                .containsExactly(true, false);
     }
 
     @Test

@@ -284,7 +284,8 @@ public final class Messages {
             case LOST -> Gap.Reason.LOST;
             case CORRUPT -> Gap.Reason.CORRUPT;
             case REMOVED -> Gap.Reason.REMOVED;
-            default -> throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST, CORRUPT or REMOVED");
+            default ->
+                throw new StreamException.Invalid("the reason for a gap must be TRUNCATED, LOST, CORRUPT or REMOVED");
         };
     }
 
@@ -582,7 +583,12 @@ public final class Messages {
     }
 
     private static CompactionStatus status(CompactionProgress progress) {
-        return new CompactionStatus(progress.getCleanOffset(), progress.getUncompactedBytes(), progress.getRequested(), progress.getPassPercent(), progress.hasFailure() ? progress.getFailure() : null);
+        return new CompactionStatus(
+                progress.getCleanOffset(),
+                progress.getUncompactedBytes(),
+                progress.getRequested(),
+                progress.getPassPercent(),
+                progress.hasFailure() ? progress.getFailure() : null);
     }
 
     public static CompactionConfig of(CompactionPolicy policy) {
@@ -596,7 +602,12 @@ public final class Messages {
     }
 
     private static CompactionPolicy policy(CompactionConfig config) {
-        return new CompactionPolicy(config.getEnabled(), Duration.ofMillis(config.getLagMin()), Duration.ofMillis(config.getLagMax()), config.getDirtyRatio(), Duration.ofMillis(config.getTombstoneRetention()));
+        return new CompactionPolicy(
+                config.getEnabled(),
+                Duration.ofMillis(config.getLagMin()),
+                Duration.ofMillis(config.getLagMax()),
+                config.getDirtyRatio(),
+                Duration.ofMillis(config.getTombstoneRetention()));
     }
 
     public static StreamInfo info(Stream stream) {
@@ -623,7 +634,8 @@ public final class Messages {
                 stream.hasTopic()
                         ? new StreamInfo.TopicPartition(
                                 topic.getName(), topic.getPartition(), topic.getPartitionCount())
-                        : null, stream.hasCompaction() ? status(stream.getCompaction()) : null);
+                        : null,
+                stream.hasCompaction() ? status(stream.getCompaction()) : null);
     }
 
     public static Config of(StreamConfig config) {
@@ -647,7 +659,8 @@ public final class Messages {
                 .setRetentionWaitsSizeMax(retention.unreadSizeMax().bytes())
                 .setFenceRequired(config.fenceRequired())
                 .setEventTimes(config.eventTimes())
-                .setProperties(Properties.newBuilder().putAllValues(config.properties())).setCompaction(of(config.compaction()))
+                .setProperties(Properties.newBuilder().putAllValues(config.properties()))
+                .setCompaction(of(config.compaction()))
                 .build();
     }
 
@@ -675,7 +688,8 @@ public final class Messages {
                             DataSize.bytes(config.getRetentionWaitsSizeMax())),
                     config.getFenceRequired(),
                     config.getEventTimes(),
-                    config.getProperties().getValuesMap(), config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF);
+                    config.getProperties().getValuesMap(),
+                    config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF);
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

@@ -138,7 +138,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     @Override
     public void compact(CompactRequest request, StreamObserver<Stream> client) {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
-        CallResults.unary(client, (service, caller) -> service.streams().requestCompaction(caller, stream), Messages::of);
+        CallResults.unary(
+                client, (service, caller) -> service.streams().requestCompaction(caller, stream), Messages::of);
     }
 
     @Override

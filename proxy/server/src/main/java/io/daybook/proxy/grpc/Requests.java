@@ -174,22 +174,22 @@ final class Requests {
     }
 
     private static void addCompaction(CompactionConfig config, StreamSettings settings) {
-if (config.hasEnabled()) {
-settings.compact(config.getEnabled());
-}
-if (config.hasLagMin()) {
-settings.compactionLagMin(millis("lag_min", config.getLagMin()));
-}
-if (config.hasLagMax()) {
-settings.compactionLagMax(millis("lag_max", config.getLagMax()));
-}
-if (config.hasDirtyRatio()) {
-settings.compactionDirtyRatio(config.getDirtyRatio());
-}
-if (config.hasTombstoneRetention()) {
-settings.tombstoneRetention(millis("tombstone_retention", config.getTombstoneRetention()));
-}
-}
+        if (config.hasEnabled()) {
+            settings.compact(config.getEnabled());
+        }
+        if (config.hasLagMin()) {
+            settings.compactionLagMin(millis("lag_min", config.getLagMin()));
+        }
+        if (config.hasLagMax()) {
+            settings.compactionLagMax(millis("lag_max", config.getLagMax()));
+        }
+        if (config.hasDirtyRatio()) {
+            settings.compactionDirtyRatio(config.getDirtyRatio());
+        }
+        if (config.hasTombstoneRetention()) {
+            settings.tombstoneRetention(millis("tombstone_retention", config.getTombstoneRetention()));
+        }
+    }
 
     private static void addZeroableSettings(Config config, boolean complete, StreamSettings settings) {
         if (complete || config.hasApplicationTxids()) {

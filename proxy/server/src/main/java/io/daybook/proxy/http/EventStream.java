@@ -80,14 +80,21 @@ final class EventStream {
      * @throws StreamException.Invalid if the request has a malformed event id
      */
     static CompletableFuture<HttpResponse> open(
-            ServiceRequestContext context, StreamService service, Caller caller, StreamRef stream, StartPosition from, ReaderOptions requested) {
+            ServiceRequestContext context,
+            StreamService service,
+            Caller caller,
+            StreamRef stream,
+            StartPosition from,
+            ReaderOptions requested) {
         ResumePoint resume = ResumePoint.of(context);
         StartPosition resumeAt = resume.start();
         // If the client explicitly requests an offset that has been truncated, the read fails, as a request for a page
         // does. In all other cases, truncated records are reported with a gap event.
         Set<Gap.Reason> skipped = EnumSet.of(Gap.Reason.TRUNCATED);
         skipped.addAll(requested.skipped());
-        ReaderOptions options = resumeAt == null && from.kind() == StartPosition.Kind.OFFSET ? requested : requested.withSkipped(skipped);
+        ReaderOptions options = resumeAt == null && from.kind() == StartPosition.Kind.OFFSET
+                ? requested
+                : requested.withSkipped(skipped);
         FollowQuery query =
                 new FollowQuery(resumeAt == null ? from : resumeAt, options, PAGE_RECORDS, OptionalLong.empty(), false);
         ResponseMemory memory = Responses.memory(context, service, EncodedSize::json);

@@ -108,13 +108,17 @@ final class RecordHandlers {
                         Parameter.MIN_OFFSET);
         if (exchange.context().method() == HttpMethod.HEAD) {
             // For HEAD, read only to validate the stream and the position. An event stream has no Content-Length.
-            return fetch(exchange, new PageQuery(from, options(exchange.query()), 1, Duration.ZERO, 0), memory(exchange))
+            return fetch(
+                            exchange,
+                            new PageQuery(from, options(exchange.query()), 1, Duration.ZERO, 0),
+                            memory(exchange))
                     .thenApply(page -> HttpResponse.of(EventStream.HEADERS.toBuilder()
                             .set(ApiHeaders.STREAM_ID, page.stream().toString())
                             .contentLengthUnknown()
                             .build()));
         }
-        return EventStream.open(exchange.context(), service, exchange.caller(), exchange.stream(), from, options(exchange.query()));
+        return EventStream.open(
+                exchange.context(), service, exchange.caller(), exchange.stream(), from, options(exchange.query()));
     }
 
     private static ReaderOptions options(Query query) {
@@ -122,7 +126,9 @@ final class RecordHandlers {
         if (skip == null) {
             return ReaderOptions.DEFAULT;
         }
-        JsonInput.require(skip.equalsIgnoreCase("removed"), "query parameter 'skip' must be 'removed', not '%s'; to start at an offset, use from".formatted(skip));
+        JsonInput.require(
+                skip.equalsIgnoreCase("removed"),
+                "query parameter 'skip' must be 'removed', not '%s'; to start at an offset, use from".formatted(skip));
         return WITH_HOLES;
     }
 
@@ -139,8 +145,7 @@ final class RecordHandlers {
         }
         long limit = query.integer(Parameter.LIMIT, RECORDS_DEFAULT, 1, ServiceLimits.RECORDS_MAX);
         Duration wait = query.duration(Parameter.WAIT, ServiceLimits.WAIT_MAX);
-        PageQuery page =
-                new PageQuery(from, options(query), limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
+        PageQuery page = new PageQuery(from, options(query), limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
         exchange.context().setRequestTimeout(TimeoutMode.SET_FROM_NOW, ServiceLimits.readTimeout(wait));
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, page, memory)
@@ -159,8 +164,14 @@ final class RecordHandlers {
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, query, memory)
                 .thenApply(page -> {
-                    if (page.next() > offset && (page.records().isEmpty() || page.records().iterator().next().offset() != offset)) {
-                        return Problems.of(HttpStatus.NOT_FOUND, "REMOVED", "stream %s has no record at offset %d: key compaction has removed it".formatted(exchange.streamName(), offset));
+                    if (page.next() > offset
+                            && (page.records().isEmpty()
+                                    || page.records().iterator().next().offset() != offset)) {
+                        return Problems.of(
+                                HttpStatus.NOT_FOUND,
+                                "REMOVED",
+                                "stream %s has no record at offset %d: key compaction has removed it"
+                                        .formatted(exchange.streamName(), offset));
                     }
                     if (page.records().isEmpty()) {
                         throw new StreamException.OffsetBeyondTail(

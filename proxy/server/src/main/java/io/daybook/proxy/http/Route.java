@@ -63,7 +63,8 @@ public enum Route {
             List.of(ID, FENCE),
             List.of(JSON),
             List.of(JSON)),
-    COMPACT_STREAM("POST", "/v1/streams/{stream}:compact", "compact", Action.COMPACT, List.of(ID), List.of(), List.of(JSON)),
+    COMPACT_STREAM(
+            "POST", "/v1/streams/{stream}:compact", "compact", Action.COMPACT, List.of(ID), List.of(), List.of(JSON)),
     SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID, FENCE), List.of(), List.of(JSON)),
     RENAME_STREAM(
             "POST", "/v1/streams/{stream}:rename", "rename", Action.RENAME, List.of(ID), List.of(JSON), List.of(JSON)),
@@ -92,7 +93,7 @@ public enum Route {
                     LIMIT,
                     WAIT,
                     MIN_OFFSET,
-SKIP,
+                    SKIP,
                     LAST_EVENT_ID,
                     TICKET),
             List.of(),

@@ -36,11 +36,11 @@ final class SettingsJson {
             "retentionUnreadSize",
             "fenceRequired",
             "eventTimes",
-"compact",
-"compactionLagMin",
-"compactionLagMax",
-"compactionDirtyRatio",
-"tombstoneRetention",
+            "compact",
+            "compactionLagMin",
+            "compactionLagMax",
+            "compactionDirtyRatio",
+            "tombstoneRetention",
             "properties");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
@@ -116,11 +116,12 @@ final class SettingsJson {
                         settings.retentionWaitsSizeMax(in.isNull() ? NO_LIMIT : size(in, field));
                     case "fenceRequired" -> settings.fenceRequired(in.bool(field));
                     case "eventTimes" -> settings.eventTimes(in.bool(field));
-case "compact" -> settings.compact(in.bool(field));
-case "compactionLagMin" -> settings.compactionLagMin(duration(in, field));
-case "compactionLagMax" -> settings.compactionLagMax(in.isNull() ? Duration.ZERO : duration(in, field));
-case "compactionDirtyRatio" -> settings.compactionDirtyRatio(ratio(in, field));
-case "tombstoneRetention" -> settings.tombstoneRetention(duration(in, field));
+                    case "compact" -> settings.compact(in.bool(field));
+                    case "compactionLagMin" -> settings.compactionLagMin(duration(in, field));
+                    case "compactionLagMax" ->
+                        settings.compactionLagMax(in.isNull() ? Duration.ZERO : duration(in, field));
+                    case "compactionDirtyRatio" -> settings.compactionDirtyRatio(ratio(in, field));
+                    case "tombstoneRetention" -> settings.tombstoneRetention(duration(in, field));
                     case "properties" -> readProperties(in, settings);
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }

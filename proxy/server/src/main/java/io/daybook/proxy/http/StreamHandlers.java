@@ -100,7 +100,9 @@ final class StreamHandlers {
     }
 
     CompletableFuture<HttpResponse> compact(Exchange exchange) {
-        return service.streams().requestCompaction(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::describeResponse);
+        return service.streams()
+                .requestCompaction(exchange.caller(), exchange.stream())
+                .thenApply(StreamHandlers::describeResponse);
     }
 
     private static AppendOptions guard(Exchange exchange) {

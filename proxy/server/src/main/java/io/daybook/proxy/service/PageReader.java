@@ -123,9 +123,7 @@ final class PageReader {
     }
 
     private CompletableFuture<Page> readOnce(View view) {
-        CompletableFuture<Page> read = startsAtTail(view)
-                ? emptyPage(view)
-                : readRecords(view);
+        CompletableFuture<Page> read = startsAtTail(view) ? emptyPage(view) : readRecords(view);
         return read.thenCompose(page -> {
             serving.countDelivered(stream.id(), page.records());
             return page.records().equals(Records.NONE)

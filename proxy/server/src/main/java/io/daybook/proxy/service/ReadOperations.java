@@ -132,11 +132,12 @@ public final class ReadOperations {
                 cleanup -> startAt(
                         stream,
                         position,
-                        view -> view.openReader(position, ReaderOptions.skipping(Gap.Reason.REMOVED)).thenApply(reader -> {
-                            try (reader) {
-                                return reader.position();
-                            }
-                        })));
+                        view -> view.openReader(position, ReaderOptions.skipping(Gap.Reason.REMOVED))
+                                .thenApply(reader -> {
+                                    try (reader) {
+                                        return reader.position();
+                                    }
+                                })));
     }
 
     /**

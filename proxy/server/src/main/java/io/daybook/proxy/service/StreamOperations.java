@@ -225,7 +225,8 @@ public final class StreamOperations {
 
     /** Requests key compaction up to the current tail, and does not wait for it. */
     public CompletableFuture<StreamInfo> requestCompaction(Caller caller, StreamRef stream) {
-        return dispatcher.run(caller, Action.COMPACT, stream, cleanup -> open(stream).thenCompose(LogStream::requestCompaction));
+        return dispatcher.run(
+                caller, Action.COMPACT, stream, cleanup -> open(stream).thenCompose(LogStream::requestCompaction));
     }
 
     /** Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. */

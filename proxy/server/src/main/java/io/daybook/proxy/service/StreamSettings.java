@@ -214,7 +214,12 @@ public final class StreamSettings {
                         retentionWaitsSizeMax,
                         fenceRequired,
                         eventTimes,
-compact,compactionLagMin,compactionLagMax,compactionDirtyRatio,tombstoneRetention,                        properties)
+                        compact,
+                        compactionLagMin,
+                        compactionLagMax,
+                        compactionDirtyRatio,
+                        tombstoneRetention,
+                        properties)
                 .allMatch(Objects::nonNull);
     }
 
@@ -245,7 +250,13 @@ compact,compactionLagMin,compactionLagMax,compactionDirtyRatio,tombstoneRetentio
                     .batchSizeMax(requireNonNullElse(batchSizeMax, base.batchSizeMax()))
                     .fenceRequired(requireNonNullElse(fenceRequired, base.fenceRequired()))
                     .eventTimes(requireNonNullElse(eventTimes, base.eventTimes()))
-                    .properties(nextProperties).compaction(new CompactionPolicy(requireNonNullElse(compact, compaction.enabled()),requireNonNullElse(compactionLagMin, compaction.lagMin()),requireNonNullElse(compactionLagMax, compaction.lagMax()),requireNonNullElse(compactionDirtyRatio, compaction.dirtyRatio()),requireNonNullElse(tombstoneRetention, compaction.tombstoneRetention())))
+                    .properties(nextProperties)
+                    .compaction(new CompactionPolicy(
+                            requireNonNullElse(compact, compaction.enabled()),
+                            requireNonNullElse(compactionLagMin, compaction.lagMin()),
+                            requireNonNullElse(compactionLagMax, compaction.lagMax()),
+                            requireNonNullElse(compactionDirtyRatio, compaction.dirtyRatio()),
+                            requireNonNullElse(tombstoneRetention, compaction.tombstoneRetention())))
                     .retention(new Retention(
                             requireNonNullElse(retentionAge, retention.ageMax()),
                             requireNonNullElse(retentionSize, retention.sizeMax()),
