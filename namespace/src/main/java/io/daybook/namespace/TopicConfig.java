@@ -1,6 +1,7 @@
 package io.daybook.namespace;
 
 import io.daybook.base.Internal;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import java.util.Map;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * The configuration of a topic.
  *
  * @param stream the configuration of the partitions, whose retention applies only if {@code cleanup} allows it
- * @param cleanup whether retention deletes records
+ * @param cleanup the policy that a Kafka client has set, which decides whether retention deletes records
  * @param declared Kafka's topic configs as a client has set them. A value is outdated if the setting of the stream that
  *     it determines was changed by other means. Only partition 0 stores these configs.
  * @param replicationFactor the number of replicas that a Kafka client has requested, which does not affect storage
@@ -48,7 +49,7 @@ public record TopicConfig(
     }
 
     /**
-     * Kafka's cleanup policies. Streams are never compacted: each key keeps all its values until retention deletes them.
+     * Kafka's cleanup policies. The configuration of its stream decides whether a partition is compacted.
      *
      * @hidden
      */
@@ -58,7 +59,19 @@ public record TopicConfig(
         COMPACT,
         COMPACT_AND_DELETE,
         /** The empty policy, which suspends the retention and keeps every record. */
-        NONE
+        NONE;
+
+        public boolean compacts() {
+            return this == COMPACT || this == COMPACT_AND_DELETE;
+        }
+    }
+
+    /** Returns the policy that Kafka clients see, which includes compaction that a native client has turned on. */
+    public Cleanup describedCleanup() {
+        if (cleanup.compacts() || !stream.compaction().enabled()) {
+            return cleanup;
+        }
+        return cleanup == Cleanup.NONE ? Cleanup.COMPACT : Cleanup.COMPACT_AND_DELETE;
     }
 
     /** Returns the configuration that the streams of the partitions have. */
@@ -68,6 +81,15 @@ public record TopicConfig(
 
     public TopicConfig withStream(StreamConfig next) {
         return new TopicConfig(next, cleanup, declared, replicationFactor, kafkaBatches);
+    }
+
+    public TopicConfig withCompaction(CompactionPolicy next) {
+        return withStream(stream.withCompaction(next));
+    }
+
+    /** Returns a copy with compaction on or off, and the same compaction settings. */
+    public TopicConfig withCompacted(boolean enabled) {
+        return withCompaction(stream.compaction().withEnabled(enabled));
     }
 
     public TopicConfig withCleanup(Cleanup next) {

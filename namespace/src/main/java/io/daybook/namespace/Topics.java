@@ -85,6 +85,9 @@ public interface Topics {
     /** Checks whether an operator has renamed a topic to its own name since the last restore, so that no other stream will get that name back. */
     CompletableFuture<Boolean> keepsName(StreamId id);
 
+    /** Checks whether a topic is compacted if it gets a cleanup policy with {@code compact} from now on. */
+    CompletableFuture<Boolean> permitsCompaction();
+
     /** Creates a topic atomically. Fails with {@code AlreadyExists} if a stream has the name of a partition. */
     CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config);
 
@@ -103,7 +106,8 @@ public interface Topics {
 
     /**
      * Changes the configuration of all partitions. The change is atomic, unless their metadata is too large for one
-     * transaction. After a failure, repeat the call to complete the change.
+     * transaction. After a failure, repeat the call to complete the change. Fails with {@code Unsupported} if the change
+     * turns compaction on, and the writer of a partition lacks that feature.
      *
      * @param change an idempotent function, which is applied to each partition's configuration, possibly repeatedly
      */

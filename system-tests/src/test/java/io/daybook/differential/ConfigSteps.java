@@ -34,6 +34,8 @@ final class ConfigSteps {
             "compression.type|producer|zstd|uncompressed|brotli",
             "min.insync.replicas|1|2|3",
             "min.cleanable.dirty.ratio|0.5|0.01|half",
+            "min.compaction.lag.ms|0|60000|soon",
+            "max.compaction.lag.ms|60000|9223372036854775807",
             "delete.retention.ms|0|86400000",
             "unclean.leader.election.enable|true|false|maybe",
             "no.such.config|1");

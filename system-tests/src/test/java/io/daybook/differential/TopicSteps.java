@@ -29,11 +29,14 @@ final class TopicSteps {
     /** The default of clients. It is below the timeout of the socket, so that a broker can report what is stuck. */
     static final int TIMEOUT_MILLIS = 30_000;
 
+    // The brokers would compact at different times.
+    private static final String NEVER_MILLIS = "8640000000";
+
     private static final List<Map<String, String>> CONFIGS = List.of(
             Map.of(),
             Map.of(),
-            Map.of("cleanup.policy", "compact"),
-            Map.of("cleanup.policy", "compact,delete"),
+            Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", NEVER_MILLIS),
+            Map.of("cleanup.policy", "compact,delete", "min.compaction.lag.ms", NEVER_MILLIS),
             Map.of("message.timestamp.type", "LogAppendTime"),
             Map.of("max.message.bytes", "20000"),
             Map.of("max.message.bytes", "10485760"));

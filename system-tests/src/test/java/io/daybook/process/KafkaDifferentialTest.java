@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -50,6 +51,7 @@ final class KafkaDifferentialTest {
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
+    private final Map<String, String> kafkaSettings = new HashMap<>(KAFKA_SETTINGS);
     private boolean kafkaBatches;
 
     @Test
@@ -72,6 +74,26 @@ final class KafkaDifferentialTest {
             compareSeeds(first, kafka, proxy);
             enableKafkaBatches(proxy);
             compareSeeds(first + FIXED_SEEDS / 2, kafka, proxy);
+        });
+    }
+
+    @Test
+    @Tag("kafka")
+    @Timeout(value = 8, unit = TimeUnit.MINUTES)
+    void compactedTopicsHaveTheSameRecordsAndOffsets() throws Exception {
+        kafkaSettings.put("log.cleaner.backoff.ms", "200");
+        withBrokers((kafka, proxy) -> {
+            enableKafkaBatches(proxy);
+            CompactedTopic expected = CompactedTopic.write(kafka, "CreateTime");
+            CompactedTopic actual = CompactedTopic.write(proxy.kafkaAddress(), "CreateTime");
+            actual.requestCompaction(proxy.metadata());
+            expected.awaitCompaction();
+            actual.awaitCompaction();
+
+            for (int from = 0; from < CompactedTopic.RECORDS; from += 271) {
+                assertThat(actual.read(from)).isEqualTo(expected.read(from));
+            }
+            assertThat(actual.listOffsets()).isEqualTo(expected.listOffsets());
         });
     }
 
@@ -141,7 +163,7 @@ final class KafkaDifferentialTest {
                 var bookies = EmbeddedBookies.start(3);
                 var proxy = new KafkaProxyProcess(
                         directory.resolve("proxy.log"), bookies.uri().toString())) {
-            test.run(kafka.start(1, KAFKA_SETTINGS), proxy);
+            test.run(kafka.start(1, kafkaSettings), proxy);
         }
     }
 

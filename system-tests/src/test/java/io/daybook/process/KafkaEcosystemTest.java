@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kafka")
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 class KafkaEcosystemTest {
-    private static final String LOGGER = "org.slf4j:slf4j-simple:1.7.36";
+    static final String LOGGER = "org.slf4j:slf4j-simple:1.7.36";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -112,33 +112,13 @@ class KafkaEcosystemTest {
 
     @Test
     void copiesAFileWithDistributedConnect() throws Exception {
-        String classPath = Programs.classPath(
-                "org.apache.kafka:connect-runtime:4.3.1", "org.apache.kafka:connect-file:4.3.1", LOGGER);
-
-        Path settings = Files.writeString(directory.resolve("connect.properties"), """
-                bootstrap.servers=%s
-                listeners=http://127.0.0.1:0
-                group.id=connect
-                config.storage.topic=connect-configs
-                offset.storage.topic=connect-offsets
-                status.storage.topic=connect-status
-                key.converter=org.apache.kafka.connect.storage.StringConverter
-                value.converter=org.apache.kafka.connect.storage.StringConverter
-                plugin.discovery=service_load
-                """.formatted(sandbox.broker()));
-        List<String> worker = KafkaSandbox.java(
-                classPath,
-                "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.connect.runtime.rest.RestServer=info",
-                "org.apache.kafka.connect.cli.ConnectDistributed",
-                settings.toString());
+        List<String> worker = connectWorker(sandbox, directory);
         Path source = Files.writeString(directory.resolve("source.txt"), "one\ntwo\n");
         Path sink = Files.createFile(directory.resolve("sink.txt"));
 
         Path log = directory.resolve("connect.log");
         Process first = sandbox.start(log, worker);
-        String url = Awaiting.value(
-                        "Connect listens", () -> Files.readString(log), text -> text.contains(", advertising URL"))
-                .replaceAll("(?s).*REST server listening at (\\S+), advertising URL.*", "$1");
+        String url = connectUrl(log);
         putConnector(url, "source", """
                 {"connector.class": "FileStreamSource", "file": "%s", "topic": "copied"}""".formatted(source));
         putConnector(url, "sink", """
@@ -156,7 +136,37 @@ class KafkaEcosystemTest {
         assertThat(sink).hasContent("one\ntwo\nthree\n");
     }
 
-    private static void putConnector(String url, String name, String config) {
+    /** Returns the command that runs a distributed worker of Connect. */
+    static List<String> connectWorker(KafkaSandbox sandbox, Path directory) throws Exception {
+        String classPath = Programs.classPath(
+                "org.apache.kafka:connect-runtime:4.3.1", "org.apache.kafka:connect-file:4.3.1", LOGGER);
+
+        Path settings = Files.writeString(directory.resolve("connect.properties"), """
+                bootstrap.servers=%s
+                listeners=http://127.0.0.1:0
+                group.id=connect
+                offset.flush.interval.ms=200
+                config.storage.topic=connect-configs
+                offset.storage.topic=connect-offsets
+                status.storage.topic=connect-status
+                key.converter=org.apache.kafka.connect.storage.StringConverter
+                value.converter=org.apache.kafka.connect.storage.StringConverter
+                plugin.discovery=service_load
+                """.formatted(sandbox.broker()));
+        return KafkaSandbox.java(
+                classPath,
+                "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.connect.runtime.rest.RestServer=info",
+                "org.apache.kafka.connect.cli.ConnectDistributed",
+                settings.toString());
+    }
+
+    static String connectUrl(Path log) {
+        return Awaiting.value(
+                        "Connect listens", () -> Files.readString(log), text -> text.contains(", advertising URL"))
+                .replaceAll("(?s).*REST server listening at (\\S+), advertising URL.*", "$1");
+    }
+
+    static void putConnector(String url, String name, String config) {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "connectors/" + name + "/config"))
                 .header("Content-Type", "application/json")
                 .PUT(BodyPublishers.ofString(config))

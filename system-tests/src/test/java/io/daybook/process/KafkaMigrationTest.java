@@ -95,7 +95,9 @@ final class KafkaMigrationTest {
         Admin admin = kafka.admin();
         admin.createTopics(List.of(
                         new NewTopic("orders", 2, (short) 1).configs(Map.of("max.message.bytes", "3000000")),
-                        new NewTopic("customers", 2, (short) 1).configs(Map.of("cleanup.policy", "compact,delete"))))
+                        new NewTopic("customers", 2, (short) 1)
+                                .configs(Map.of(
+                                        "cleanup.policy", "compact,delete", "min.compaction.lag.ms", "86400000"))))
                 .all()
                 .get();
         try (var producer = KafkaMigrationLoad.producer(

@@ -61,6 +61,10 @@ final class KafkaProxyProcess implements AutoCloseable {
         return kafkaAddress;
     }
 
+    String metadata() {
+        return metadata;
+    }
+
     String httpAddress() {
         return httpAddress;
     }

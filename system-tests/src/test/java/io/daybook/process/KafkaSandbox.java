@@ -23,11 +23,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
 
 /** A {@code daybook dev} process, and the means to run other projects' programs against its Kafka port. */
 final class KafkaSandbox implements AutoCloseable {
     private final Path directory;
-    private final DaybookProcess dev;
+    private final @Nullable DaybookProcess dev;
     private final String ready;
     private final List<Process> programs = new ArrayList<>();
 
@@ -39,6 +40,14 @@ final class KafkaSandbox implements AutoCloseable {
                 DaybookProcess.devOnFreePorts(
                         "--data", directory.resolve("data").toString()));
         this.ready = dev.awaitReady();
+    }
+
+    /** Creates a sandbox for the programs alone, which use a proxy of the caller. */
+    KafkaSandbox(Path directory, KafkaProxyProcess proxy) {
+        this.directory = directory;
+        this.dev = null;
+        this.ready = "ready kafka=%s http=%s metadata=%s"
+                .formatted(proxy.kafkaAddress(), proxy.httpAddress(), proxy.metadata());
     }
 
     String broker() {
@@ -174,6 +183,8 @@ final class KafkaSandbox implements AutoCloseable {
         for (Process program : programs) {
             program.destroyForcibly().waitFor();
         }
-        dev.close();
+        if (dev != null) {
+            dev.close();
+        }
     }
 }

@@ -1,32 +1,53 @@
 package io.daybook.cli.cluster;
 
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.TopicCompaction;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.StreamFeature;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code daybook cluster enable}: permits the streams of a namespace to use a feature. */
 @Command(
         name = "enable",
         description =
-                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits merge.",
+                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits merge and compaction.",
         footer = {"", "Example: daybook cluster enable merge --dry-run"})
 final class EnableCommand extends ConnectedCommand {
+    private static final int PARALLELISM = 16;
+
     @Parameters(
             paramLabel = "FEATURE",
             description =
-                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics, whose consumers then need the same codec")
+                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics, whose consumers then need the same codec; compaction: allow key compaction, and apply it to topics that get cleanup.policy=compact from now on")
     private String label = "";
+
+    @Option(
+            names = "--existing-topics",
+            description =
+                    "with compaction: also compact the topics that already have cleanup.policy=compact, with the configs that they have stored")
+    private boolean existingTopics;
 
     @Mixin
     private final NamespaceOptions namespace = new NamespaceOptions();
@@ -34,12 +55,22 @@ final class EnableCommand extends ConnectedCommand {
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
 
-    record Enabled(String namespace, String feature, boolean enabled) {}
+    private int exitCode = ExitCode.OK;
+
+    /** The lists have the topics with {@code cleanup.policy=compact} that were not compacted before this command. */
+    record Enabled(
+            String namespace,
+            String feature,
+            boolean enabled,
+            @Nullable List<String> converted,
+            @Nullable List<String> uncompacted) {}
 
     @Override
     protected void check() {
         namespace.check();
-        feature();
+        if (feature() != StreamFeature.COMPACTION && existingTopics) {
+            throw new CommandFailure(ExitCode.USAGE, "--existing-topics applies only to the feature compaction");
+        }
     }
 
     private StreamFeature feature() {
@@ -71,13 +102,91 @@ final class EnableCommand extends ConnectedCommand {
                         "warning: the clients %s lack the feature, and cannot open a stream that has used it%n",
                         lacking.clients());
             }
-            enabled = confirm.proceed("enable %s in %s, after which earlier releases cannot open all streams"
-                    .formatted(label, layout.root()));
+            enabled = confirm.proceed("enable %s in %s, after which earlier releases cannot open all streams%s"
+                    .formatted(label, layout.root(), existingTopics ? ", and compact existing topics" : ""));
             if (enabled) {
                 features.enable(List.of(feature().stored())).join();
             }
         }
-        output.printFields(new Enabled(layout.root(), label, enabled));
+        if (feature() == StreamFeature.COMPACTION) {
+            try (Namespace opened = connection.namespace(namespace.root, namespace.name)) {
+                return updateTopics(connection, layout, opened.topics(), enabled);
+            }
+        }
+        output.printFields(new Enabled(layout.root(), label, enabled, null, null));
         return ExitCode.OK;
+    }
+
+    private int updateTopics(Connection connection, NamespaceLayout layout, Topics topics, boolean enabled) {
+        StreamNodes streams = new StreamNodes(connection.store(), layout);
+        List<TopicInfo> pending = new ArrayList<>();
+        for (String name : topics.names().join()) {
+            attempt(name, () -> {
+                TopicInfo topic = topics.find(name).join();
+                if (topic.config().cleanup().compacts() && hasUncompactedPartition(topic, streams, connection.loop())) {
+                    pending.add(topic);
+                }
+                if (confirm.isConfirmed()
+                        && TopicCompaction.CONFIGS.stream()
+                                .anyMatch(topic.config().declared()::containsKey)) {
+                    // Any change copies these configs to the streams, so that 'stream config --compact' respects them.
+                    topics.configure(name, topic.id(), config -> config).join();
+                }
+            });
+        }
+        List<String> uncompacted =
+                new ArrayList<>(pending.stream().map(TopicInfo::name).toList());
+        List<String> converted = new ArrayList<>();
+        if (existingTopics
+                && !pending.isEmpty()
+                && confirm.proceed("remove the older records of each key from the topics " + uncompacted)) {
+            for (TopicInfo topic : pending) {
+                attempt(topic.name(), () -> {
+                    topics.configure(
+                                    topic.name(),
+                                    topic.id(),
+                                    config -> config.cleanup().compacts() ? config.withCompacted(true) : config)
+                            .join();
+                    uncompacted.remove(topic.name());
+                    converted.add(topic.name());
+                });
+            }
+        }
+        output.printFields(new Enabled(layout.root(), label, enabled, converted, uncompacted));
+        if (!output.json()) {
+            converted.forEach(name -> System.out.printf("topic %s is compacted from now on%n", name));
+            uncompacted.forEach(name -> System.out.printf(
+                    "topic %s has cleanup.policy=compact, but is not compacted; --existing-topics converts it%n",
+                    name));
+        }
+        return exitCode;
+    }
+
+    private static boolean hasUncompactedPartition(TopicInfo topic, StreamNodes streams, Loop loop) {
+        return Async.map(
+                        loop,
+                        topic.partitions(),
+                        PARALLELISM,
+                        partition -> streams.readLinearizable(partition.id(), loop)
+                                .thenApply(found -> found != null
+                                        && !found.value().config().compaction().enabled()))
+                .join()
+                .contains(true);
+    }
+
+    /** Reports the failure of one topic, so that the others are still served. An outage ends the command. */
+    private void attempt(String topic, Runnable step) {
+        try {
+            step.run();
+        } catch (CompletionException failure) {
+            Throwable cause = Futures.cause(failure);
+            if (cause instanceof StreamException.Unavailable) {
+                throw failure;
+            }
+            if (!(cause instanceof StreamException.NotFound || cause instanceof StreamException.Deleted)) {
+                System.err.printf("error: topic %s: %s%n", topic, cause.getMessage());
+                exitCode = ExitCode.FAILED;
+            }
+        }
     }
 }

@@ -11,6 +11,11 @@ public final class ConfirmOptions {
     @Option(names = "--dry-run", description = "print what would be done, and change nothing")
     private boolean dryRun;
 
+    /** Returns whether the command may change anything, without requiring an option. */
+    public boolean isConfirmed() {
+        return yes && !dryRun;
+    }
+
     /**
      * Returns whether the command should perform {@code action}. A dry run prints the action and returns false.
      *

@@ -49,6 +49,11 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     }
 
     @Override
+    public CompletableFuture<Boolean> permitsCompaction() {
+        return lifecycle.call(() -> components.topics().permitsCompaction());
+    }
+
+    @Override
     public CompletableFuture<Boolean> keepsName(StreamId id) {
         return lifecycle.call(() -> components.directory().metadata(id).thenApply(ContestedName::isKept));
     }

@@ -1,7 +1,9 @@
 package io.daybook.namespace.metadata;
 
+import io.daybook.namespace.TopicCompaction;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -13,7 +15,20 @@ import java.util.Map;
 final class TopicConfigFormat {
     private TopicConfigFormat() {}
 
-    static TopicConfig read(StreamMetadata partition) {
+    static TopicConfig read(StreamMetadata first) {
+        return read(first, first);
+    }
+
+    /** Until a stream has compaction settings of its own, it has those that partition 0 declares. */
+    static TopicConfig read(StreamMetadata partition, StreamMetadata first) {
+        TopicConfig stored = readStored(partition);
+        return stored.stream().compaction().equals(CompactionPolicy.OFF)
+                ? stored.withCompaction(
+                        TopicCompaction.apply(CompactionPolicy.OFF, TopicMetadata.declaredConfigs(first)))
+                : stored;
+    }
+
+    static TopicConfig readStored(StreamMetadata partition) {
         return new TopicConfig(
                 TopicMetadata.requestedConfig(partition),
                 switch (TopicMetadata.cleanup(partition)) {

@@ -15,6 +15,7 @@ import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
@@ -52,6 +53,7 @@ public final class TopicDirectory {
     private final StreamNodes streams;
     private final TopicLookups lookups;
     private final StreamTrash trash;
+    private final NamespaceFeatures features;
     private final Entropy entropy;
     private final Loop loop;
 
@@ -80,6 +82,7 @@ public final class TopicDirectory {
         this.streams = streams;
         this.lookups = lookups;
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
+        this.features = new NamespaceFeatures(store, layout, loop);
         this.entropy = entropy;
         this.loop = loop;
     }
@@ -101,13 +104,48 @@ public final class TopicDirectory {
         Topics.checkPartitionCount(partitions);
         boolean wanted = !TopicConfig.UNCOMPRESSED.equals(config.declared().get(TopicConfig.COMPRESSION_TYPE));
         return MetadataRetry.run(
-                        loop, "create topic '%s'".formatted(name), Outcome.NOT_APPLIED, this::permitsKafkaBatches)
-                .thenCompose(
-                        permitted -> createPartitions(name, partitions, config.withKafkaBatches(permitted && wanted)));
+                        loop,
+                        "create topic '%s'".formatted(name),
+                        Outcome.NOT_APPLIED,
+                        () -> features.checkCompaction(name, null, config.stream())
+                                .thenCompose(checked -> permitted()))
+                .thenCompose(permitted -> createPartitions(
+                        name,
+                        partitions,
+                        followCleanup(TopicConfig.Cleanup.DELETE, CompactionPolicy.OFF, config, permitted)
+                                .withKafkaBatches(permitted.kafkaBatches() && wanted)));
     }
 
-    private Promise<Boolean> permitsKafkaBatches() {
-        return new NamespaceFeatures(store, layout, loop).isEnabled(StreamFeature.KAFKA_BATCHES);
+    /** See {@link Topics#permitsCompaction}. */
+    public Promise<Boolean> permitsCompaction() {
+        return MetadataRetry.run(
+                loop,
+                "read the features of the namespace",
+                Outcome.NOT_APPLIED,
+                () -> features.isEnabled(StreamFeature.COMPACTION));
+    }
+
+    /** The features that the namespace permits. */
+    private record Permitted(boolean kafkaBatches, boolean compaction) {}
+
+    private Promise<Permitted> permitted() {
+        return features.isEnabled(StreamFeature.KAFKA_BATCHES)
+                .thenCombine(features.isEnabled(StreamFeature.COMPACTION), Permitted::new);
+    }
+
+    /**
+     * Turns compaction on or off if the cleanup policy gains or loses {@code compact}. A topic that had this policy before
+     * the namespace permitted compaction therefore keeps its records, whichever configs are set again.
+     */
+    private static TopicConfig followCleanup(
+            TopicConfig.Cleanup before, CompactionPolicy stored, TopicConfig next, Permitted permitted) {
+        if (permitted.compaction() || next.stream().compaction().enabled()) {
+            return before.compacts() == next.cleanup().compacts()
+                    ? next
+                    : next.withCompacted(next.cleanup().compacts());
+        }
+        // An earlier release may still change the declared configs, and would not update a copy of them.
+        return stored.equals(CompactionPolicy.OFF) ? next.withCompaction(stored) : next;
     }
 
     private Promise<TopicInfo> createPartitions(String name, int partitions, TopicConfig config) {
@@ -204,7 +242,7 @@ public final class TopicDirectory {
     }
 
     private List<StreamMetadata> newPartitions(StreamMetadata first, int from, List<StreamId> ids) {
-        TopicConfig shared = TopicConfigFormat.read(first);
+        TopicConfig shared = TopicConfigFormat.readStored(first);
         TopicConfig config = new TopicConfig(shared.stream().withInitialOffset(0), shared.cleanup())
                 .withKafkaBatches(shared.kafkaBatches());
         List<StreamMetadata> partitions = new ArrayList<>();
@@ -242,13 +280,13 @@ public final class TopicDirectory {
         return change(
                 "configure topic '%s'".formatted(name),
                 () -> lookups.readAll(name, id)
-                        .thenCombine(
-                                permitsKafkaBatches(),
-                                (all, permitted) -> configurations(
+                        .thenCompose(all -> permitted()
+                                .thenCompose(permitted -> configurations(
                                         all,
-                                        permitted
+                                        permitted.kafkaBatches()
                                                 ? addingKafkaBatches(all.get(0).value(), change)
-                                                : change))
+                                                : change,
+                                        permitted)))
                         .thenCompose(transactions ->
                                 Async.forEach(loop, transactions, 1, transaction -> store.multi(transaction, loop))));
     }
@@ -268,23 +306,26 @@ public final class TopicDirectory {
      * Returns the transactions that apply a change. The first one fails if the topic has grown since it was read, and
      * partitions that are added later copy the changed partition 0.
      */
-    private List<List<Op>> configurations(
-            List<Versioned<StreamMetadata>> partitions, UnaryOperator<TopicConfig> change) {
+    private Promise<List<List<Op>>> configurations(
+            List<Versioned<StreamMetadata>> partitions, UnaryOperator<TopicConfig> change, Permitted permitted) {
         Versioned<StreamMetadata> first = partitions.get(0);
         List<Op> transaction = new ArrayList<>(List.of(streams.checkOp(first)));
         List<List<Op>> transactions = new ArrayList<>(List.of(transaction));
+        List<Supplier<Promise<Void>>> checks = new ArrayList<>();
         int transactionBytes = 0;
         for (Versioned<StreamMetadata> partition : partitions) {
             StreamMetadata current = partition.value();
             ContestedName.checkConfirmed(current);
-            TopicConfig before = TopicConfigFormat.read(current);
-            TopicConfig after = change.apply(before);
+            TopicConfig before = TopicConfigFormat.read(current, first.value());
+            TopicConfig after =
+                    followCleanup(before.cleanup(), current.config().compaction(), change.apply(before), permitted);
             StreamMetadata next = TopicConfigFormat.write(current, after);
             if (next.equals(current)) {
                 continue;
             }
             StreamName name = new StreamName(current.name());
             StreamDirectory.checkChange(name, before.stream(), after.stream());
+            checks.add(() -> features.checkCompaction(current.name(), current, after.stream()));
             List<Op> operations = streams.writeOps(next, partition.version());
             operations.add(NameGuard.raise(layout, name));
             int bytes = operations.stream().mapToInt(TopicDirectory::bytes).sum();
@@ -296,7 +337,7 @@ public final class TopicDirectory {
             transaction.addAll(operations);
             transactionBytes += bytes;
         }
-        return transactions;
+        return Async.forEach(loop, checks, PARALLELISM, Supplier::get).thenApply(checked -> transactions);
     }
 
     private static int bytes(Op operation) {

@@ -40,6 +40,11 @@ public final class TopicOperations {
         return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> defaults());
     }
 
+    /** See {@link Topics#permitsCompaction}. */
+    public CompletableFuture<Boolean> permitsCompaction(Caller caller) {
+        return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> topics().permitsCompaction());
+    }
+
     private CompletableFuture<TopicConfig> defaults() {
         return namespace
                 .defaults()
@@ -90,7 +95,7 @@ public final class TopicOperations {
                 Action.CREATE,
                 name,
                 cleanup -> topics().create(name, partitions, config).thenApply(created -> {
-                    reportGrowthWithoutLimit(name, config);
+                    reportGrowthWithoutLimit(name, created.config());
                     return created;
                 }));
     }
@@ -162,7 +167,8 @@ public final class TopicOperations {
                     }
                     return topics().configure(name, topic.id(), change).thenRun(() -> {
                         if (next.cleanup() != topic.config().cleanup()) {
-                            reportGrowthWithoutLimit(name, next);
+                            topics().findFirstPartition(name, topic.id())
+                                    .thenAccept(stored -> reportGrowthWithoutLimit(name, stored.config()));
                         }
                     });
                 }));
@@ -184,9 +190,10 @@ public final class TopicOperations {
     }
 
     private static void reportGrowthWithoutLimit(String name, TopicConfig config) {
-        if (config.cleanup() == TopicConfig.Cleanup.COMPACT) {
+        if (config.cleanup() == TopicConfig.Cleanup.COMPACT
+                && !config.stream().compaction().enabled()) {
             LOG.info(
-                    "topic {} has cleanup.policy=compact; Daybook does not compact, so the topic keeps every record and grows without limit",
+                    "topic {} has cleanup.policy=compact, but keeps every record and grows without limit until 'daybook cluster enable compaction --existing-topics'",
                     name);
         }
     }

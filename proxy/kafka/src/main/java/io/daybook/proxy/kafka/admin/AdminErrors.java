@@ -73,6 +73,9 @@ final class AdminErrors {
             // Clients treat this error as retriable, and do not conclude that the change was not applied.
             return Errors.REQUEST_TIMED_OUT;
         }
+        if (failure instanceof StreamException.Unsupported) {
+            return Errors.POLICY_VIOLATION;
+        }
         LOG.warn("cannot serve a Kafka client's request to administer a topic", failure);
         return Errors.UNKNOWN_SERVER_ERROR;
     }

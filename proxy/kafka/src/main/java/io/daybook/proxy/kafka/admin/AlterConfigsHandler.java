@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.admin;
 
+import io.daybook.namespace.TopicCompaction;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.proxy.kafka.api.ApiHandler;
@@ -93,19 +94,17 @@ final class AlterConfigsHandler implements ApiHandler {
     private CompletableFuture<List<AlterConfigsResourceResponse>> alterAll(
             Caller caller, Collection<AlterConfigsResource> resources, boolean deleteOthers, boolean validateOnly) {
         CompletableFuture<TopicConfig> defaults = topics.defaults(caller);
+        CompletableFuture<Boolean> compaction = topics.permitsCompaction(caller);
         return RequestItems.serveDistinct(
                 resources,
                 resource -> List.of(resource.resourceType(), resource.resourceName()),
                 resource -> {
                     check(caller, resource);
-                    return defaults.thenCompose(fallback -> alter(
+                    return defaults.thenCompose(fallback -> compaction.thenCompose(permitted -> alter(
                             caller,
                             resource,
-                            topic -> current -> apply(
-                                    resource,
-                                    deleteOthers ? resetOthers(resource, topic.config(), current, fallback) : current,
-                                    fallback),
-                            validateOnly));
+                            topic -> plan(resource, deleteOthers, topic.config(), fallback, permitted),
+                            validateOnly)));
                 },
                 (resource, failure) -> result(resource, AdminErrors.of(failure, Errors.INVALID_CONFIG)));
     }
@@ -143,9 +142,24 @@ final class AlterConfigsHandler implements ApiHandler {
                 .thenApply(altered -> result(resource, ApiError.NONE));
     }
 
+    /** Returns the change of each partition. {@code first} is the config of partition 0. */
+    private static UnaryOperator<TopicConfig> plan(
+            AlterConfigsResource resource,
+            boolean deleteOthers,
+            TopicConfig first,
+            TopicConfig defaults,
+            boolean compactionPermitted) {
+        UnaryOperator<TopicConfig> change = current ->
+                apply(resource, deleteOthers ? resetOthers(resource, first, current, defaults) : current, defaults);
+        if (compactionPermitted) {
+            TopicSettingTable.checkCompaction(first, change.apply(first));
+        }
+        return change;
+    }
+
     private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
         TopicConfig next = current;
-        for (AlterableConfig change : resource.configs()) {
+        for (AlterableConfig change : TopicSettingTable.ordered(resource.configs(), AlterableConfig::name)) {
             // As in Kafka, deleting a config that is not set succeeds, even if its name is unknown.
             if (change.configOperation() == OpType.DELETE.id() && !TopicSettingTable.contains(change.name())) {
                 continue;
@@ -175,7 +189,8 @@ final class AlterConfigsHandler implements ApiHandler {
             AlterConfigsResource resource, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
         TopicConfig next = partition;
         for (TopicSetting setting : TopicSettingTable.all()) {
-            if (resource.configs().stream().noneMatch(named -> named.name().equals(setting.name()))) {
+            if (resource.configs().stream().noneMatch(named -> named.name().equals(setting.name()))
+                    && !isNativeCompaction(setting, first, partition)) {
                 checkKeepsRecords(setting, first, partition, defaults);
                 next = setting.reset(next, defaults);
             }
@@ -183,13 +198,27 @@ final class AlterConfigsHandler implements ApiHandler {
         return next;
     }
 
+    /** Returns whether a setting belongs to the compaction of a partition, and no Kafka client has chosen its value. */
+    private static boolean isNativeCompaction(TopicSetting setting, TopicConfig first, TopicConfig partition) {
+        if (setting.name().equals(TopicSettingTable.CLEANUP_POLICY)) {
+            return partition.describedCleanup() != partition.cleanup();
+        }
+        return TopicCompaction.CONFIGS.contains(setting.name())
+                && partition.stream().compaction().enabled()
+                && !isSetByKafkaClient(setting, first, partition);
+    }
+
+    private static boolean isSetByKafkaClient(TopicSetting setting, TopicConfig first, TopicConfig partition) {
+        return setting.declared(first).isPresent()
+                && setting.getter().apply(partition).equals(setting.getter().apply(first));
+    }
+
     /** A client that omits a retention may not know of one that comes from a native client or from earlier defaults. */
     private static void checkKeepsRecords(
             TopicSetting setting, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
         Object current = setting.getter().apply(partition);
-        boolean setByKafkaClient = setting.declared(first).isPresent()
-                && current.equals(setting.getter().apply(first));
-        if (!setByKafkaClient && TopicSettingTable.lowersRetention(setting, partition, defaults)) {
+        if (!isSetByKafkaClient(setting, first, partition)
+                && TopicSettingTable.lowersRetention(setting, partition, defaults)) {
             throw new StreamException.Invalid(
                     "omitting %s would lower it from %s to the default of %s, and delete records; name it in the request"
                             .formatted(setting.name(), current, setting.value(defaults)));

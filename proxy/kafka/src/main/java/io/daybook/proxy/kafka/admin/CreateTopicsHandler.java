@@ -140,6 +140,24 @@ final class CreateTopicsHandler implements ApiHandler {
         checkReplicas(topic);
         int partitions = partitions(topic);
         TopicConfig config = config(topic, defaults);
+        CompletableFuture<Boolean> compacted = config.cleanup().compacts()
+                ? topics.permitsCompaction(caller)
+                : CompletableFuture.completedFuture(false);
+        return compacted.thenCompose(applies -> {
+            if (applies) {
+                TopicSettingTable.checkCompaction(defaults, config);
+            }
+            return createChecked(caller, topic, partitions, config, defaults, validateOnly);
+        });
+    }
+
+    private CompletableFuture<CreatableTopicResult> createChecked(
+            Caller caller,
+            CreatableTopic topic,
+            int partitions,
+            TopicConfig config,
+            TopicConfig defaults,
+            boolean validateOnly) {
         return validateOnly
                 ? topics.validateCreate(caller, topic.name(), partitions)
                         .thenApply(valid -> result(topic, partitions, config, defaults))
@@ -173,7 +191,7 @@ final class CreateTopicsHandler implements ApiHandler {
     private TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
         TopicConfig config = defaults.withReplicationFactor(replicationFactor(topic));
         try {
-            for (CreatableTopicConfig each : topic.configs()) {
+            for (CreatableTopicConfig each : TopicSettingTable.ordered(topic.configs(), CreatableTopicConfig::name)) {
                 config = TopicSettingTable.named(each.name()).set(config, each.value());
             }
         } catch (StreamException.Invalid invalid) {

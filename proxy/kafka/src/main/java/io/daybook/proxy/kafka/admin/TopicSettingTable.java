@@ -9,25 +9,34 @@ import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
+import io.daybook.namespace.TopicCompaction;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
 import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 /** Kafka's topic configs, and what each means for the streams of a topic. */
 final class TopicSettingTable {
+    static final String CLEANUP_POLICY = "cleanup.policy";
+
     private static final long NO_LIMIT = -1;
     private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
     private static final long SEGMENT_MILLIS_MIN = 1_000;
@@ -59,7 +68,19 @@ final class TopicSettingTable {
                 topic -> topic.stream().eventTimes() ? "CreateTime" : "LogAppendTime",
                 TopicSettingTable::timestampType,
                 (topic, defaults) -> topic));
-        add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
+        add(new TopicSetting(CLEANUP_POLICY, LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
+        compaction(TopicCompaction.LAG_MIN, LONG, policy -> policy.lagMin().toMillis());
+        compaction(
+                TopicCompaction.LAG_MAX,
+                LONG,
+                policy -> policy.lagMax().isZero()
+                        ? Long.MAX_VALUE
+                        : policy.lagMax().toMillis());
+        compaction(TopicCompaction.DIRTY_RATIO, DOUBLE, CompactionPolicy::dirtyRatio);
+        compaction(
+                TopicCompaction.TOMBSTONE_RETENTION,
+                LONG,
+                policy -> policy.tombstoneRetention().toMillis());
         add(new TopicSetting(TopicConfig.COMPRESSION_TYPE, STRING, TopicConfig::compressionType, (topic, type) -> {
             Check.argument(
                     Set.of("uncompressed", "producer", "gzip", "snappy", "lz4", "zstd")
@@ -72,11 +93,6 @@ final class TopicSettingTable {
         ignored("compression.gzip.level", INT, -1);
         ignored("compression.lz4.level", INT, 9);
         ignored("compression.zstd.level", INT, 3);
-        // Nothing is compacted. These are Kafka's defaults.
-        ignored("min.compaction.lag.ms", LONG, 0);
-        ignored("max.compaction.lag.ms", LONG, Long.MAX_VALUE);
-        ignored("delete.retention.ms", LONG, Duration.ofDays(1).toMillis());
-        ignored("min.cleanable.dirty.ratio", DOUBLE, 0.5);
         // Every append is synced before it is acknowledged.
         ignored("flush.messages", LONG, 1);
         ignored("flush.ms", LONG, 0);
@@ -138,6 +154,66 @@ final class TopicSettingTable {
         long before = (Long) setting.getter().apply(current);
         long after = (Long) setting.getter().apply(next);
         return after != NO_LIMIT && (before == NO_LIMIT || after < before);
+    }
+
+    /** Returns the changes of a request in the order in which to apply them. */
+    static <T> List<T> ordered(Collection<T> changes, Function<T, String> name) {
+        return changes.stream()
+                .sorted(Comparator.comparingInt(change -> TopicCompaction.CONFIGS.indexOf(name.apply(change))))
+                .toList();
+    }
+
+    /** Throws InvalidConfigurationException if a request gives a compacted topic new values that Kafka refuses. */
+    static void checkCompaction(TopicConfig current, TopicConfig next) {
+        if (!next.describedCleanup().compacts()) {
+            return;
+        }
+        for (String name : TopicCompaction.CONFIGS) {
+            String value = next.declared().get(name);
+            if (value == null
+                    || (current.describedCleanup().compacts()
+                            && value.equals(current.declared().get(name)))) {
+                continue;
+            }
+            double number = Double.parseDouble(value);
+            long min = name.equals(TopicCompaction.LAG_MAX)
+                    ? Math.max(1, next.stream().compaction().lagMin().toMillis())
+                    : 0;
+            long max = switch (name) {
+                case TopicCompaction.DIRTY_RATIO -> 1;
+                case TopicCompaction.LAG_MIN -> requestedLagMax(current, next);
+                default -> Long.MAX_VALUE;
+            };
+            if (Double.isNaN(number) || number < (double) min || number > (double) max) {
+                throw new InvalidConfigurationException("%s of a compacted topic cannot be '%s': use %d to %d%s"
+                        .formatted(
+                                name,
+                                value,
+                                min,
+                                max,
+                                name.endsWith(".lag.ms") ? "; the minimum lag must not exceed the maximum" : ""));
+            }
+        }
+    }
+
+    /** Returns the maximum lag as it was before a higher minimum lag raised it. */
+    private static long requestedLagMax(TopicConfig current, TopicConfig next) {
+        TopicSetting setting = named(TopicCompaction.LAG_MAX);
+        CompactionPolicy policy = next.stream().compaction();
+        boolean raised = !policy.lagMax().isZero()
+                && policy.lagMax().equals(policy.lagMin())
+                && Objects.equals(
+                        current.declared().get(setting.name()), next.declared().get(setting.name()));
+        return Long.parseLong(setting.value(raised ? current : next));
+    }
+
+    private static void compaction(String name, ConfigDef.Type type, Function<CompactionPolicy, Object> getter) {
+        add(new TopicSetting(
+                name,
+                type,
+                topic -> getter.apply(topic.stream().compaction()),
+                (topic, value) -> topic.withCompaction(
+                        TopicCompaction.apply(topic.stream().compaction(), Map.of(name, value.toString())))));
     }
 
     private static void add(TopicSetting setting) {
@@ -215,7 +291,7 @@ final class TopicSettingTable {
 
     private static String cleanup(TopicConfig topic) {
         // Kafka Connect refuses to start unless its topics report exactly "compact".
-        return switch (topic.cleanup()) {
+        return switch (topic.describedCleanup()) {
             case NONE -> "";
             case DELETE -> "delete";
             case COMPACT -> "compact";
@@ -226,12 +302,11 @@ final class TopicSettingTable {
     private static TopicConfig cleanup(TopicConfig topic, Object value) {
         List<?> policies = (List<?>) value;
         Check.argument(Set.of("compact", "delete").containsAll(policies), "use delete, compact, both or neither");
-        if (policies.isEmpty()) {
-            return topic.withCleanup(Cleanup.NONE);
+        if (!policies.contains("compact")) {
+            return topic.withCleanup(policies.isEmpty() ? Cleanup.NONE : Cleanup.DELETE)
+                    .withCompacted(false);
         }
-        Cleanup cleanup = !policies.contains("compact")
-                ? Cleanup.DELETE
-                : policies.contains("delete") ? Cleanup.COMPACT_AND_DELETE : Cleanup.COMPACT;
-        return topic.withCleanup(cleanup);
+        // The namespace decides whether this turns compaction on.
+        return topic.withCleanup(policies.contains("delete") ? Cleanup.COMPACT_AND_DELETE : Cleanup.COMPACT);
     }
 }

@@ -19,6 +19,18 @@ public final class BatchHeaders {
     /** Writes the header of the batch that fills the rest of {@code buffer}, whose position does not change. */
     public static void write(
             ByteBuffer buffer, long baseOffset, int count, int attributes, long baseTimestamp, long maxTimestamp) {
+        write(buffer, baseOffset, count, count - 1, attributes, baseTimestamp, maxTimestamp);
+    }
+
+    /** Writes the header of a batch whose offsets need not be consecutive. */
+    public static void write(
+            ByteBuffer buffer,
+            long baseOffset,
+            int count,
+            int lastOffsetDelta,
+            int attributes,
+            long baseTimestamp,
+            long maxTimestamp) {
         ByteBuffer batch = buffer.slice();
         batch.putLong(baseOffset)
                 .putInt(batch.limit() - LENGTH_END)
@@ -28,7 +40,7 @@ public final class BatchHeaders {
                 // The checksum, which is computed below.
                 .putInt(0)
                 .putShort((short) attributes)
-                .putInt(count - 1)
+                .putInt(lastOffsetDelta)
                 .putLong(baseTimestamp)
                 .putLong(maxTimestamp)
                 // The producer's id, epoch and first sequence number.

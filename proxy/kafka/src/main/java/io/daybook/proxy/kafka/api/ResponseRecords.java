@@ -17,7 +17,7 @@ public final class ResponseRecords implements BaseRecords {
     private final List<Batch> batches;
     private final int size;
 
-    /** A Kafka batch. It holds only heap memory, and writing it cannot fail. */
+    /** The Kafka batches for one stored batch. They hold only heap memory, and writing them cannot fail. */
     public interface Batch {
         int size();
 

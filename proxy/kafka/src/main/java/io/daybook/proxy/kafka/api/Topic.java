@@ -56,8 +56,7 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
 
     /** Returns whether {@code cleanup.policy} includes {@code compact}. */
     public boolean compacted() {
-        return settings.cleanup() == TopicConfig.Cleanup.COMPACT
-                || settings.cleanup() == TopicConfig.Cleanup.COMPACT_AND_DELETE;
+        return settings.describedCleanup().compacts();
     }
 
     /** Returns whether new records get the time of their append instead of the producer's timestamp. */

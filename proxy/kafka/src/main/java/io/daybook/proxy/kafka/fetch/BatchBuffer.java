@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.proxy.kafka.api.ResponseRecords;
+import io.daybook.proxy.kafka.fetch.KafkaBatchEncoder.Extent;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * The stored batches of one partition that have been read but not yet sent. They are converted only when they are
  * sent, because they are smaller in their stored form. The compressed batch of a Kafka producer is sent unchanged.
  *
+ * <p>Every buffered batch has a record to send. A hole only advances the {@link #end}.
+ *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class BatchBuffer {
@@ -29,6 +32,7 @@ final class BatchBuffer {
     private final Reservation memory;
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
     private long position;
+    private long end;
     private long storedBytes;
     private long estimatedBytes;
     private boolean createTimeOnly;
@@ -37,19 +41,25 @@ final class BatchBuffer {
     /**
      * A buffered batch.
      *
-     * @param estimate its size after conversion
+     * @param from the first offset that no earlier batch has covered
      * @param shared whether other consumers receive the same batch
      * @param unchanged what can be sent without a conversion, if anything
      */
     private record Entry(
             StoredBatch batch,
-            int estimate,
+            long from,
+            Extent extent,
             boolean shared,
-            @Nullable EncodedBatch unchanged) {}
+            @Nullable EncodedBatch unchanged) {
+        int estimate() {
+            return extent.estimate();
+        }
+    }
 
     /** Creates an empty buffer at {@code position}, and takes ownership of {@code memory}. */
     BatchBuffer(long position, ConvertedBatches converted, Reservation memory) {
         this.position = position;
+        this.end = position;
         this.converted = converted;
         this.memory = memory;
     }
@@ -65,47 +75,66 @@ final class BatchBuffer {
             codecMax = codec.id;
             for (int left = entries.size(); left > 0; left--) {
                 Entry old = entries.removeFirst();
-                entries.add(entryOf(old.batch(), old.shared()));
+                entries.add(entryOf(old.batch(), old.from(), old.shared()));
                 estimatedBytes += entries.getLast().estimate() - old.estimate();
             }
         }
     }
 
-    /** Adds batches that continue at {@link #end}. The first may begin before that offset. */
+    /**
+     * Adds batches that continue at {@link #end}. The first may begin before that offset. If a sparse batch cannot be
+     * decoded, this adds those before it, and throws Corrupt or Unsupported.
+     */
     void add(List<StoredBatch> batches, boolean shared) {
-        for (StoredBatch batch : batches) {
-            Entry entry = entryOf(batch, shared);
-            entries.add(entry);
-            storedBytes += batch.bytes().length;
-            estimatedBytes += entry.estimate();
+        try {
+            for (StoredBatch batch : batches) {
+                Entry entry = entryOf(batch, Math.max(end, batch.firstOffset()), shared);
+                if (entry.extent().end() > entry.from()) {
+                    entries.add(entry);
+                    storedBytes += batch.bytes().length;
+                    estimatedBytes += entry.estimate();
+                }
+                skipTo(batch.endOffset());
+            }
+        } finally {
+            charge();
         }
-        charge();
     }
 
-    private Entry entryOf(StoredBatch batch, boolean shared) {
+    /** Reports that there are no further records before {@code offset}. */
+    void skipTo(long offset) {
+        end = Math.max(end, offset);
+    }
+
+    private Entry entryOf(StoredBatch batch, long from, boolean shared) {
         BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes()));
         // Records before the position are not sent, because they may have been deleted.
         if (header.hasKafkaBody()
-                && batch.firstOffset() >= position
+                && batch.firstOffset() >= Math.max(position, from)
                 && KafkaBody.codec(batch.bytes(), header.headerLength()) <= codecMax) {
             EncodedBatch unchanged = new EncodedBatch(
                     batch.bytes(),
                     header.headerLength() + KafkaBody.BATCH_INDEX,
                     batch.firstOffset(),
                     batch.endOffset());
-            return new Entry(batch, unchanged.size(), shared, unchanged);
+            return new Entry(
+                    batch,
+                    from,
+                    new Extent(batch.firstOffset(), batch.endOffset(), unchanged.size()),
+                    shared,
+                    unchanged);
         }
-        return new Entry(batch, KafkaBatchEncoder.estimate(header), shared, null);
+        return new Entry(batch, from, KafkaBatchEncoder.measure(batch, header), shared, null);
     }
 
-    /** Returns the offset of the next record to send. */
+    /** Returns the offset that the consumer fetches next, which can be in a hole. */
     long position() {
         return position;
     }
 
-    /** Returns the offset after the last buffered record. */
+    /** Returns the offset after the last buffered record or hole. */
     long end() {
-        return entries.isEmpty() ? position : entries.getLast().batch().endOffset();
+        return end;
     }
 
     boolean isEmpty() {
@@ -123,8 +152,9 @@ final class BatchBuffer {
         if (first == null) {
             return 0;
         }
-        long sent = position - first.batch().firstOffset();
-        return estimatedBytes - first.estimate() * sent / first.batch().count();
+        Extent extent = first.extent();
+        long sent = Math.max(0, position - extent.start());
+        return estimatedBytes - first.estimate() * sent / (extent.end() - extent.start());
     }
 
     /**
@@ -160,7 +190,7 @@ final class BatchBuffer {
             taken.add(batch);
             size += batch.size();
             position = batch.endOffset();
-            if (position < next.batch().endOffset()) {
+            if (position < next.extent().end()) {
                 break;
             }
             entries.removeFirst();
@@ -180,18 +210,22 @@ final class BatchBuffer {
             return entry.unchanged();
         }
         StoredBatch batch = entry.batch();
-        if (entry.shared() && position == batch.firstOffset() && entry.estimate() <= free) {
+        long from = Math.max(position, entry.from());
+        if (entry.shared() && from <= entry.extent().start() && entry.estimate() <= free) {
             EncodedBatch whole = converted.convert(batch, entry.estimate(), createTimeOnly);
             if (whole.size() <= free) {
                 return whole;
             }
         }
-        KafkaBatchEncoder encoder = new KafkaBatchEncoder(batch, position, free, createTimeOnly);
+        KafkaBatchEncoder encoder = new KafkaBatchEncoder(batch, from, free, createTimeOnly);
         return encoder.holdsOtherRecords() || encoder.size() < DEFERRED_BYTES_MIN ? encoder.encode() : encoder;
     }
 
-    /** Discards the batches, and keeps the position. */
+    /** Discards the batches, and keeps the position. An empty buffer also keeps its end. */
     void clear() {
+        if (!entries.isEmpty()) {
+            end = Math.max(position, entries.getFirst().from());
+        }
         entries.clear();
         storedBytes = 0;
         estimatedBytes = 0;

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cache of the most recently converted batches of shared tails, so that a batch is converted once for all consumers
  * at the tail of a partition. A shared tail gives all its followers the same {@link StoredBatch}, which is the key.
+ * Its bytes are compared by identity, so a compacted batch never matches the one that it replaces.
  *
  * <p>Thread safety: thread-safe. The map is guarded by a lock, and a conversion holds only the lock of its entry.
  */
@@ -51,7 +52,7 @@ final class ConvertedBatches {
     /**
      * Returns the conversion of the whole batch.
      *
-     * @param estimate the result of {@link KafkaBatchEncoder#estimate}
+     * @param estimate the size from {@link KafkaBatchEncoder#measure}
      */
     EncodedBatch convert(StoredBatch batch, int estimate, boolean createTimeOnly) {
         return entry(batch, estimate).result(createTimeOnly);

@@ -3,7 +3,7 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import java.nio.ByteBuffer;
 
-/** A Kafka batch that is complete except for its base offset, which the checksum does not cover. Immutable. */
+/** Kafka batches that are complete except for the first base offset, which the checksum does not cover. Immutable. */
 final class EncodedBatch implements ResponseRecords.Batch {
     private final byte[] bytes;
     private final int index;

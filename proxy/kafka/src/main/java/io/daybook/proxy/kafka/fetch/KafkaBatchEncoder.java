@@ -8,11 +8,16 @@ import io.daybook.stream.StoredBatch;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordCursor;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.common.utils.ByteUtils;
 
 /**
- * Converts records of a stored batch to one uncompressed Kafka batch. It first validates and measures them, so that their
+ * Converts records of a stored batch to uncompressed Kafka batches. It first validates and measures them, so that their
  * fields can later be copied directly into the response. Nothing is allocated per record.
+ *
+ * <p>Each Kafka batch begins and ends with a record, because some clients cannot read other batches. Only a sparse batch
+ * can need several: a Kafka batch has one timestamp type, and under LogAppendTime one timestamp.
  *
  * <p>Thread safety: not thread-safe.
  */
@@ -22,44 +27,94 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
     private static final int RECORD_GROWTH_BYTES = 8;
 
     private final RecordCursor cursor;
-    private final long from;
-    private boolean createTime;
-    private int size = BatchHeaders.BYTES;
+    private final List<Run> runs = new ArrayList<>(1);
+    private int size;
     private int count;
-    private long firstTime;
-    private long largestTime = Long.MIN_VALUE;
+    private long endOffset;
+
+    /** The records of one Kafka batch. */
+    private static final class Run {
+        private final long baseOffset;
+        private final long firstTime;
+        private long largestTime = Long.MIN_VALUE;
+        private boolean createTime;
+        private int count;
+
+        Run(long baseOffset, long firstTime) {
+            this.baseOffset = baseOffset;
+            this.firstTime = firstTime;
+        }
+
+        boolean accepts(boolean isCreateTime, long time) {
+            return createTime == isCreateTime && (createTime || time == firstTime);
+        }
+    }
 
     /**
-     * Selects the record at offset {@code from}, and the following ones that fit into {@code sizeMax}. Throws Corrupt or
-     * Unsupported if they cannot be decoded.
+     * The records of a stored batch, without the holes at its ends.
+     *
+     * @param start the offset of the first record
+     * @param end the offset after the last record; {@code start} if there is none
+     * @param estimate their size after conversion
+     */
+    record Extent(long start, long end, int estimate) {}
+
+    /**
+     * Selects the first record at or after {@code from}, which must exist, and the following ones that fit into
+     * {@code sizeMax}. Throws Corrupt or Unsupported if they cannot be decoded.
      *
      * @param createTimeOnly whether the batch has the type CreateTime even if no record has an event time
      */
     KafkaBatchEncoder(StoredBatch batch, long from, int sizeMax, boolean createTimeOnly) {
         this.cursor = RecordCursor.ofVerified(batch);
-        this.from = from;
-        this.createTime = createTimeOnly;
+        boolean sparse = cursor.header().sparse();
+        Run run = null;
         while (cursor.next()) {
             if (cursor.offset() < from) {
                 continue;
             }
             long time = cursor.eventTimeOrTimestamp();
-            firstTime = count == 0 ? time : firstTime;
-            int length = recordLength(count);
-            int end = size + ByteUtils.sizeOfVarint(length) + length;
+            boolean createTime = createTimeOnly || cursor.eventTime() != LogRecord.NO_EVENT_TIME;
+            if (run == null || (sparse && !run.accepts(createTime, time))) {
+                run = new Run(cursor.offset(), time);
+            }
+            int length = recordLength(run);
+            int end = size + (run.count == 0 ? BatchHeaders.BYTES : 0) + ByteUtils.sizeOfVarint(length) + length;
             if (end > sizeMax && count > 0) {
                 break;
             }
             size = end;
-            largestTime = Math.max(largestTime, time);
-            createTime |= cursor.eventTime() != LogRecord.NO_EVENT_TIME;
+            endOffset = cursor.offset() + 1;
+            if (run.count++ == 0) {
+                runs.add(run);
+            }
+            run.largestTime = Math.max(run.largestTime, time);
+            run.createTime |= createTime;
             count++;
         }
     }
 
-    /** Estimates the size of a batch after conversion. */
-    static int estimate(BatchHeader header) {
-        return BatchHeaders.BYTES + header.bodyLengthUncompressed() + RECORD_GROWTH_BYTES * header.recordCount();
+    /** Measures a batch. A sparse one must be decoded for this, which can throw Corrupt or Unsupported. */
+    static Extent measure(StoredBatch batch, BatchHeader header) {
+        int estimate = BatchHeaders.BYTES + header.bodyLengthUncompressed();
+        if (!header.sparse()) {
+            return new Extent(batch.firstOffset(), batch.endOffset(), estimate + RECORD_GROWTH_BYTES * batch.count());
+        }
+        long start = batch.firstOffset();
+        long end = start;
+        long time = 0;
+        RecordCursor records = RecordCursor.ofVerified(batch);
+        while (records.next()) {
+            if (end == start) {
+                start = records.offset();
+            } else if (records.eventTime() == LogRecord.NO_EVENT_TIME && records.timestamp() != time) {
+                estimate += BatchHeaders.BYTES;
+            }
+            end = records.offset() + 1;
+            time = records.timestamp();
+            estimate += RECORD_GROWTH_BYTES;
+        }
+        return new Extent(start, end, estimate);
     }
 
     @Override
@@ -69,7 +124,7 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
 
     @Override
     public long endOffset() {
-        return from + count;
+        return endOffset;
     }
 
     /** Returns whether this object keeps decompressed records in memory that it has not selected. */
@@ -81,27 +136,40 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
     EncodedBatch encode() {
         byte[] bytes = new byte[size];
         writeTo(ByteBuffer.wrap(bytes));
-        return new EncodedBatch(bytes, 0, from, endOffset());
+        return new EncodedBatch(bytes, 0, runs.get(0).baseOffset, endOffset);
     }
 
     @Override
     public void writeTo(ByteBuffer to) {
-        int start = to.position();
-        to.position(start + BatchHeaders.BYTES);
         cursor.rewind();
-        for (int written = 0; written < count && cursor.next(); ) {
-            if (cursor.offset() >= from) {
-                putRecord(to, written++);
+        for (Run run : runs) {
+            int start = to.position();
+            to.position(start + BatchHeaders.BYTES);
+            for (int written = 0; written < run.count && cursor.next(); ) {
+                if (cursor.offset() >= run.baseOffset) {
+                    putRecord(to, run);
+                    written++;
+                }
             }
+            BatchHeaders.write(
+                    to.slice(start, to.position() - start),
+                    run.baseOffset,
+                    run.count,
+                    offsetDelta(run),
+                    run.createTime ? 0 : LOG_APPEND_TIME,
+                    run.firstTime,
+                    run.largestTime);
         }
-        BatchHeaders.write(
-                to.slice(start, size), from, count, createTime ? 0 : LOG_APPEND_TIME, firstTime, largestTime);
     }
 
-    private int recordLength(int offsetDelta) {
+    private int offsetDelta(Run run) {
+        return (int) (cursor.offset() - run.baseOffset);
+    }
+
+    private int recordLength(Run run) {
         int length = 1
-                + ByteUtils.sizeOfVarlong(cursor.eventTimeOrTimestamp() - firstTime)
-                + ByteUtils.sizeOfVarint(offsetDelta)
+                + ByteUtils.sizeOfVarlong(cursor.eventTimeOrTimestamp() - run.firstTime)
+                + ByteUtils.sizeOfVarint(offsetDelta(run))
                 + fieldSize(cursor.keyLength())
                 + fieldSize(cursor.valueLength())
                 + ByteUtils.sizeOfVarint(cursor.headerCount());
@@ -116,12 +184,12 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
         return ByteUtils.sizeOfVarint(length) + Math.max(0, length);
     }
 
-    private void putRecord(ByteBuffer to, int offsetDelta) {
-        ByteUtils.writeVarint(recordLength(offsetDelta), to);
+    private void putRecord(ByteBuffer to, Run run) {
+        ByteUtils.writeVarint(recordLength(run), to);
         // The attributes of a record are unused.
         to.put((byte) 0);
-        ByteUtils.writeVarlong(cursor.eventTimeOrTimestamp() - firstTime, to);
-        ByteUtils.writeVarint(offsetDelta, to);
+        ByteUtils.writeVarlong(cursor.eventTimeOrTimestamp() - run.firstTime, to);
+        ByteUtils.writeVarint(offsetDelta(run), to);
         putField(to, cursor.keyIndex(), cursor.keyLength());
         putField(to, cursor.valueIndex(), cursor.valueLength());
         ByteUtils.writeVarint(cursor.headerCount(), to);

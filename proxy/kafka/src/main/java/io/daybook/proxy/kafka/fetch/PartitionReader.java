@@ -6,6 +6,7 @@ import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
@@ -40,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the connection's thread.
  */
 final class PartitionReader implements CatchUpTurns.Holder {
-    private static final ReaderOptions STORED = ReaderOptions.DEFAULT.withStored(true);
+    private static final ReaderOptions STORED =
+            ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_BYTES_MAX = 1 << 20;
     // How long an offset beyond the committed tail of a direct writer has to appear.
@@ -296,6 +298,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private void onRecords(Source from, Records records) {
         int sharers = components.reads().progress(from.follower).sharers();
         buffer.add(records.batches(), sharers > 1);
+        buffer.skipTo(records.endOffset(buffer.end()));
         from.memory.release();
         from.reading = false;
         if (!records.isEmpty()) {
@@ -514,6 +517,11 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     BatchBuffer buffer() {
         return buffer;
+    }
+
+    /** Returns whether there may be records between the position and the high watermark. */
+    boolean hasUnread() {
+        return !buffer.isEmpty() || buffer.end() < tail;
     }
 
     /** Returns the log start offset, or −1 until it is known. */

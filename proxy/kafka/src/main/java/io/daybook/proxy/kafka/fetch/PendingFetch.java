@@ -106,7 +106,7 @@ final class PendingFetch {
         }
 
         boolean hasUnread() {
-            return reader != null && offset < reader.tail();
+            return reader != null && reader.hasUnread();
         }
 
         boolean isCaughtUp() {

@@ -29,9 +29,10 @@ final class TimestampSearch {
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final int SCAN_BYTES = 256 << 10;
+    private static final int SCAN_RECORDS = 4096;
     // A truncation during a search must give a retriable error.
     private static final ReaderOptions STORED =
-            ReaderOptions.skipping(Gap.Reason.TRUNCATED).withStored(true);
+            ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED).withStored(true);
 
     private final LogStream stream;
     private final long end;
@@ -56,12 +57,14 @@ final class TimestampSearch {
     /** Finds the first record at or after a time. */
     CompletableFuture<Found> firstFrom(long timestamp) {
         return withReader(
-                StartPosition.eventTime(timestamp), ReaderOptions.DEFAULT, reader -> readFirst(reader, timestamp));
+                StartPosition.eventTime(timestamp),
+                ReaderOptions.skipping(Gap.Reason.REMOVED),
+                reader -> readFirst(reader, timestamp, 1));
     }
 
     /**
      * Finds the first record with the largest timestamp. The last batch has that timestamp in its header. If it belongs
-     * to a deleted record, the remaining ones are read, which fails at {@code deadline}.
+     * to a deleted or compacted record, the remaining ones are read, which fails at {@code deadline}.
      */
     CompletableFuture<Found> largest(Deadline deadline) {
         return stream.describe().thenCompose(info -> {
@@ -79,6 +82,10 @@ final class TimestampSearch {
     private static CompletableFuture<Long> readLargestTime(StreamReader reader) {
         return reader.next(1, 1, READ_TIMEOUT).thenApply(records -> {
             checkComplete(reader, records);
+            if (records.isEmpty()) {
+                // No record has this time, so the partition is scanned.
+                return Long.MAX_VALUE;
+            }
             BatchHeader header = RecordFormat.readHeader(
                     Unpooled.wrappedBuffer(records.batches().get(0).bytes()));
             return header.eventTimes() ? header.maxEventTime() : header.timestamp();
@@ -109,7 +116,8 @@ final class TimestampSearch {
     }
 
     private static void checkComplete(StreamReader reader, Records records) {
-        if (records.isEmpty() || !records.gaps().isEmpty()) {
+        if ((records.isEmpty() && records.gaps().isEmpty())
+                || records.gaps().stream().anyMatch(gap -> gap.reason() != Gap.Reason.REMOVED)) {
             throw new KafkaStorageException("offset %d was not read in time".formatted(reader.offset()));
         }
     }
@@ -130,18 +138,20 @@ final class TimestampSearch {
     /**
      * Returns the first record before offset {@code end} whose time is at least {@code timestamp}. If the search found
      * none, the reader starts at the tail, where records with earlier times may have been appended since. They are
-     * skipped.
+     * skipped, as are those after a match that compaction has removed.
      */
-    private CompletableFuture<Found> readFirst(StreamReader reader, long timestamp) {
+    private CompletableFuture<Found> readFirst(StreamReader reader, long timestamp, int recordsMax) {
         if (reader.offset() >= end) {
             return CompletableFuture.completedFuture(Found.NOTHING);
         }
-        return reader.next(1, 1, READ_TIMEOUT).thenCompose(records -> {
+        return reader.next(recordsMax, SCAN_BYTES, READ_TIMEOUT).thenCompose(records -> {
             checkComplete(reader, records);
-            ReadRecord first = records.records().get(0);
-            return first.eventTimeOrTimestamp() >= timestamp
-                    ? CompletableFuture.completedFuture(new Found(first.offset(), first.eventTimeOrTimestamp()))
-                    : readFirst(reader, timestamp);
+            for (ReadRecord record : records) {
+                if (record.offset() < end && record.eventTimeOrTimestamp() >= timestamp) {
+                    return CompletableFuture.completedFuture(new Found(record.offset(), record.eventTimeOrTimestamp()));
+                }
+            }
+            return readFirst(reader, timestamp, SCAN_RECORDS);
         });
     }
 }

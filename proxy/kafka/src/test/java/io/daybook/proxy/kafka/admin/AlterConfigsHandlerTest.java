@@ -7,6 +7,7 @@ import io.daybook.namespace.Daybook;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.kafka.group.GroupClients;
 import io.daybook.proxy.kafka.group.GroupConnection;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import java.io.IOException;
 import java.time.Duration;
@@ -54,6 +55,38 @@ final class AlterConfigsHandlerTest {
             assertThat(retention(daybook, "orders")).isEqualTo(SHORT);
             assertThat(retention(daybook, "orders/1")).isEqualTo(SHORT.withUnread(unread));
         }
+    }
+
+    @Test
+    void turnsCompactionOnOnlyWhenThePolicyGainsIt() throws Exception {
+        try (KafkaProxies proxies = new KafkaProxies();
+                GroupConnection connection = new GroupConnection(proxies.start(KafkaProxies.CONFIG));
+                Daybook daybook = GroupClients.connect(proxies)) {
+            daybook.create("orders");
+            CompactionPolicy lagging = CompactionPolicy.ON.withLagMin(Duration.ofHours(1));
+            Map<String, String> compact = Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000");
+
+            daybook.configure("orders", stream -> stream.withCompaction(lagging));
+            assertThat(replace(connection, Map.of("segment.ms", "5000"))).containsOnlyKeys(Errors.NONE);
+            assertThat(compaction(daybook)).isEqualTo(lagging);
+
+            assertThat(replace(connection, compact)).containsOnlyKeys(Errors.NONE);
+            assertThat(replace(connection, Map.of())).containsOnlyKeys(Errors.NONE);
+            assertThat(compaction(daybook)).isEqualTo(CompactionPolicy.OFF);
+            assertThat(replace(connection, compact)).containsOnlyKeys(Errors.NONE);
+            assertThat(compaction(daybook)).isEqualTo(lagging);
+
+            // This is also the state of a topic of an earlier release.
+            daybook.configure("orders", stream -> stream.withCompaction(CompactionPolicy.OFF));
+            assertThat(replace(connection, compact)).containsOnlyKeys(Errors.NONE);
+            assertThat(replace(connection, Map.of("cleanup.policy", "delete,compact")))
+                    .containsOnlyKeys(Errors.NONE);
+            assertThat(compaction(daybook).enabled()).isFalse();
+        }
+    }
+
+    private static CompactionPolicy compaction(Daybook daybook) {
+        return daybook.describe("orders").config().compaction();
     }
 
     private static Retention retention(Daybook daybook, String stream) {

@@ -11,6 +11,7 @@ import io.daybook.namespace.Topics;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.kafka.group.GroupClients;
 import io.daybook.proxy.kafka.group.GroupConnection;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import java.io.IOException;
@@ -365,6 +366,74 @@ final class TopicAdminApisTest {
         assertThat(stream.retention()).isEqualTo(Retention.FOREVER.withSizeMax(DataSize.bytes(1)));
         assertThat(stream.segmentAgeMax()).isEqualTo(Duration.ofSeconds(1));
         assertThat(stream.recordSizeMax()).isEqualTo(DataSize.mebibytes(4));
+    }
+
+    @Test
+    void appliesTheCompactionConfigsToEveryPartition() throws Exception {
+        Map<String, String> configs = Map.of(
+                "cleanup.policy",
+                "compact",
+                "min.compaction.lag.ms",
+                "5000",
+                "max.compaction.lag.ms",
+                "9000",
+                "min.cleanable.dirty.ratio",
+                "0.10",
+                "delete.retention.ms",
+                "9223372036854775807");
+        create(2, configs).get();
+        grow(3, false).get();
+        assertFails(alter(OpType.SET, "min.compaction.lag.ms", "9001"), InvalidConfigurationException.class);
+        assertFails(alter(OpType.SET, "max.compaction.lag.ms", "4999"), InvalidConfigurationException.class);
+
+        assertThat(overrides()).isEqualTo(configs);
+        assertThat(streamConfig(2).compaction())
+                .isEqualTo(CompactionPolicy.ON
+                        .withLagMin(Duration.ofSeconds(5))
+                        .withLagMax(Duration.ofSeconds(9))
+                        .withDirtyRatio(0.1)
+                        .withTombstoneRetention(CompactionPolicy.DURATION_MAX));
+
+        ADMIN.incrementalAlterConfigs(Map.of(
+                        resource,
+                        List.of(
+                                new AlterConfigOp(new ConfigEntry("max.compaction.lag.ms", "2000"), OpType.SET),
+                                new AlterConfigOp(new ConfigEntry("min.compaction.lag.ms", "1000"), OpType.SET))))
+                .all()
+                .get();
+        assertThat(streamConfig(1).compaction().lagMax()).hasSeconds(2);
+        alter(OpType.DELETE, "cleanup.policy", null).get();
+        assertThat(streamConfig(1).compaction().enabled()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "min.compaction.lag.ms, -1",
+        "max.compaction.lag.ms, 0",
+        "min.cleanable.dirty.ratio, 1.5",
+        "min.cleanable.dirty.ratio, NaN",
+        "delete.retention.ms, -1"
+    })
+    void checksTheRangeOfACompactionConfigOnlyWhereItApplies(String name, String value) throws Exception {
+        assertFails(create(1, Map.of("cleanup.policy", "compact", name, value)), InvalidConfigurationException.class);
+
+        create(1, Map.of(name, value)).get();
+        assertThat(overrides()).isEqualTo(Map.of(name, value));
+        assertFails(alter(OpType.SET, "cleanup.policy", "compact"), InvalidConfigurationException.class);
+    }
+
+    @Test
+    void showsAndKeepsTheCompactionOfANativeClient() throws Exception {
+        create(1, Map.of("cleanup.policy", "delete")).get();
+        DAYBOOK.configure(topic, stream -> stream.withCompaction(CompactionPolicy.ON.withDirtyRatio(0.25)));
+
+        alter(OpType.SET, "segment.ms", "5000").get();
+        assertThat(overrides())
+                .isEqualTo(Map.of(
+                        "cleanup.policy", "compact,delete", "min.cleanable.dirty.ratio", "0.25", "segment.ms", "5000"));
+
+        alter(OpType.SUBTRACT, "cleanup.policy", "compact").get();
+        assertThat(streamConfig(0).compaction().enabled()).isFalse();
     }
 
     @Test

@@ -14,7 +14,9 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchStamp;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
+import io.daybook.stream.record.SparseBatchBuilder;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -36,7 +38,8 @@ class BatchBufferTest {
     private final Random random = new Random(1);
 
     private static StoredBatch batch(long firstOffset, List<LogRecord> records, Codec codec) {
-        BatchStamp stamp = new BatchStamp(1, 1, 1, 0, false, APPEND_TIME, 0, 0, 0);
+        BatchStamp stamp =
+                new BatchStamp(1, 1, 1, 0, false, APPEND_TIME + firstOffset, 0, 0, APPEND_TIME + firstOffset);
         try (RecordBatch batch =
                 EncodedRecords.encode(records, codec).batch(firstOffset, null, stamp, ByteBufAllocator.DEFAULT)) {
             return batch.stored();
@@ -116,6 +119,72 @@ class BatchBufferTest {
             assertThat(read).isEqualTo(written.subList(start, written.size()));
             assertThat(budget.used()).isZero();
         }
+    }
+
+    @Test
+    void sendsEverySurvivorOnceInBatchesThatBeginAndEndWithARecord() {
+        for (int round = 0; round < 200; round++) {
+            int start = random.nextInt(60);
+            int oneIn = 1 + random.nextInt(20);
+            List<List<Long>> expected = new ArrayList<>();
+            List<StoredBatch> batches = new ArrayList<>();
+            for (int base = 0; base < 300; base += 30) {
+                SparseBatchBuilder builder = new SparseBatchBuilder(1, base, Codec.LZ4, Integer.MAX_VALUE);
+                for (int offset = base; offset < base + 30; offset += 3) {
+                    LogRecord record = random.nextBoolean() ? record() : LogRecord.read(field(), List.of(), field());
+                    builder.add(RecordCursor.of(batch(offset, List.of(record, record, record), Codec.NONE)), each -> {
+                        boolean kept = random.nextInt(oneIn) == 0;
+                        if (kept && each.offset() >= start) {
+                            expected.add(List.of(each.offset(), each.eventTimeOrTimestamp()));
+                        }
+                        return kept;
+                    });
+                }
+                batches.add(builder.finish().get(0).stored());
+            }
+            BatchBuffer buffer = new BatchBuffer(start, converted, budget.newReservation());
+            buffer.add(batches, random.nextBoolean());
+
+            List<List<Long>> read = new ArrayList<>();
+            while (buffer.availableBytes() > 0) {
+                read.addAll(offsetsAndTimes(buffer.take(1 << random.nextInt(20), true, random.nextBoolean())));
+                assertThat(buffer.position())
+                        .isEqualTo(read.get(read.size() - 1).get(0) + 1);
+            }
+
+            assertThat(read).isEqualTo(expected);
+            assertThat(buffer.end()).isEqualTo(300);
+            assertThat(budget.used()).isZero();
+        }
+    }
+
+    private static List<List<Long>> offsetsAndTimes(ResponseRecords response) {
+        ByteBuffer bytes = ByteBuffer.allocate(response.sizeInBytes());
+        response.writeTo(bytes);
+        assertThat(bytes.remaining()).isZero();
+        List<List<Long>> all = new ArrayList<>();
+        for (var batch : MemoryRecords.readableRecords(bytes.flip()).batches()) {
+            batch.ensureValid();
+            int first = all.size();
+            batch.forEach(record -> all.add(List.of(record.offset(), record.timestamp())));
+            assertThat(all.get(first)).startsWith(batch.baseOffset());
+            assertThat(all.get(all.size() - 1)).startsWith(batch.lastOffset());
+        }
+        assertThat(all).isNotEmpty();
+        return all;
+    }
+
+    @Test
+    void keepsADenseBatchApartFromTheSparseOneThatReplacesIt() {
+        StoredBatch dense = batch(0, List.of(record(), record(), record()), Codec.NONE);
+        SparseBatchBuilder builder = new SparseBatchBuilder(1, 0, Codec.NONE, Integer.MAX_VALUE);
+        builder.add(RecordCursor.of(dense), each -> each.offset() == 1);
+
+        assertThat(converted.convert(dense, 100, false).endOffset()).isEqualTo(3);
+        assertThat(converted
+                        .convert(builder.finish().get(0).stored(), 100, false)
+                        .endOffset())
+                .isEqualTo(2);
     }
 
     @Test
