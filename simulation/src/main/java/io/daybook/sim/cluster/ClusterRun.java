@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
@@ -72,6 +73,11 @@ final class ClusterRun {
             // With slow syncs, appends queue up in the journals.
             cluster.bookies()
                     .forEach(bookie -> bookie.node().disk().latency(Duration.ofNanos(10_000), Duration.ofMillis(3)));
+        }
+        if (operator.compactsStreams()) {
+            // A sparse batch has up to a quarter of a frame, and must fit into the small journal files.
+            cluster.limitFrames(DataSize.kibibytes(160));
+            restartProxies();
         }
         startImporters();
         operator.create("a");

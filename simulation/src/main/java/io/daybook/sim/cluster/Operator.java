@@ -76,6 +76,10 @@ final class Operator {
                 : CompactionPolicy.OFF;
     }
 
+    boolean compactsStreams() {
+        return compaction.enabled();
+    }
+
     /** Creates a stream with a random retention, unless the name is taken. */
     void create(String name) {
         if (catalog.find(name) != null) {

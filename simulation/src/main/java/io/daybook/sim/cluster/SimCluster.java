@@ -1,5 +1,6 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.seam.MetaStore;
@@ -28,6 +29,7 @@ import io.daybook.sim.SimWorld;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.writer.WriterConfig;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,6 +55,7 @@ final class SimCluster {
 
     private final SimWorld world;
     private final int clientLoops;
+    private ClientConfig clientConfig = ClientConfig.DEFAULT;
     private final ClusterLayout layout;
     private final SimMetadata.Backup emptyMetadata;
     private final NamespaceConfig namespaceConfig;
@@ -121,6 +124,11 @@ final class SimCluster {
         long trueMillis = SimClock.EPOCH_MILLIS + world.now() / 1_000_000;
         node.clock().step(Duration.ofMillis(trueMillis - node.clock().millis()));
         return node;
+    }
+
+    /** Sets the frame size of the clients that connect from now on. */
+    void limitFrames(DataSize size) {
+        clientConfig = clientConfig.toBuilder().frameSizeMax(size).build();
     }
 
     /** Replaces the metadata store with an empty one. */
@@ -214,7 +222,7 @@ final class SimCluster {
     private void connect(SimNode node, NamespaceConfig config, CompletableFuture<Client> connected) {
         Loops loops = node.loops("client", clientLoops);
         Loop loop = loops.of(0);
-        LedgerClients.open(ClientConfig.DEFAULT, URI, node.metaStore(), node.transport(), loops, node.entropy())
+        LedgerClients.open(clientConfig, URI, node.metaStore(), node.transport(), loops, node.entropy())
                 .thenCompose(ledgers -> SameClusterStore.openForStreams(node.metaStore(), URI, loop, ledgers.metrics())
                         .thenCompose(store -> openNamespace(node, config, store, ledgers, loops)
                                 .thenApply(namespace -> new Client(store, ledgers, namespace, loops)))
