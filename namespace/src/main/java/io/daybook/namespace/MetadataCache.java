@@ -131,6 +131,9 @@ public interface MetadataCache {
         /** Throws Unavailable if a restore may have taken the name from another stream, to which a client's offset then belongs. */
         void checkNameConfirmed();
 
+        /** Returns whether a reader of the stream must accept holes. */
+        boolean mayHaveHoles();
+
         /** Finds the current state of the same stream, whatever its name is by now. */
         CompletableFuture<View> latest();
     }

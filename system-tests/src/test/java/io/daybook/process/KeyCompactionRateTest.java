@@ -18,6 +18,7 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.suite.NumberProperty;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +74,9 @@ class KeyCompactionRateTest {
                         "janitor.admin.port=0",
                         "--set",
                         "janitor.rewrite.rate=" + rate));
-        janitor.awaitReady();
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(2))
+                .until(() -> Files.readString(directory.resolve("janitor.log")).contains("running a janitor"));
     }
 
     @AfterEach

@@ -19,6 +19,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.reader.StreamCache;
@@ -139,6 +140,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         @Override
         public CompletableFuture<View> latest() {
             return snapshot(stream.id()).thenApply(next -> new SnapshotView(stream, next));
+        }
+
+        @Override
+        public boolean mayHaveHoles() {
+            return CompactionState.mayHaveHoles(snapshot.tail().metadata());
         }
 
         @Override

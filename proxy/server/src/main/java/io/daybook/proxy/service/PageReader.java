@@ -136,16 +136,9 @@ final class PageReader {
 
     /** Rejects the same options as a reader would. */
     private CompletableFuture<Page> emptyPage(View view) {
-        Page empty = new Page(stream.id(), Records.NONE, view.tail(), view.tail());
-        if (query.options().skipped().contains(Gap.Reason.REMOVED)) {
-            return CompletableFuture.completedFuture(empty);
-        }
-        return stream.describe().thenApply(info -> {
-            if (info.compaction() != null) {
-                throw CompactionState.holesNotAccepted(stream.name());
-            }
-            return empty;
-        });
+        return view.mayHaveHoles() && !query.options().skipped().contains(Gap.Reason.REMOVED)
+                ? CompletableFuture.failedFuture(CompactionState.holesNotAccepted(stream.name()))
+                : CompletableFuture.completedFuture(new Page(stream.id(), Records.NONE, view.tail(), view.tail()));
     }
 
     /** An empty poll needs neither a reader nor memory. */
