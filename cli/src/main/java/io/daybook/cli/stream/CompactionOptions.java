@@ -31,7 +31,7 @@ final class CompactionOptions {
     private @Nullable Duration lagMax;
 
     @Option(
-            names = "--dirty-ratio",
+            names = "--compaction-dirty-ratio",
             paramLabel = "RATIO",
             description = "compact when this share of the bytes is uncompacted, from 0 to 1 (initially 0.5)")
     private @Nullable Double dirtyRatio;

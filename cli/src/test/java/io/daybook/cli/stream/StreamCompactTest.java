@@ -72,7 +72,7 @@ class StreamCompactTest {
     void compactsOnRequestDespiteTheDirtyRatio(boolean throughProxy) {
         proxied = throughProxy;
         String name = "requested-" + proxied;
-        printed("stream create " + name + " --compact --dirty-ratio 1");
+        printed("stream create " + name + " --compact --compaction-dirty-ratio 1");
         assertThat(printed("stream compact " + name)).contains("cleanOffset  0");
         for (int tail : List.of(8, 16)) {
             feed(INPUT, "stream append " + name + " --format json").assertSucceeded(1);
@@ -118,15 +118,15 @@ class StreamCompactTest {
         proxied = throughProxy;
         String name = "settings-" + proxied;
         String config = "stream config " + name;
-        run("stream create " + name + " --dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
+        run("stream create " + name + " --compaction-dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
         assertThat(printed("stream create " + name)).noneMatch(line -> line.startsWith("compaction"));
         run("stream compact " + name).assertFailed(ExitCode.REFUSED, "--compact");
-        run(config + " --dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
-        run(config + " --compact --dirty-ratio NaN").assertFailed(ExitCode.USAGE, "0 to 1");
+        run(config + " --compaction-dirty-ratio 0.1").assertFailed(ExitCode.USAGE, "--compact");
+        run(config + " --compact --compaction-dirty-ratio NaN").assertFailed(ExitCode.USAGE, "0 to 1");
         run("stream append " + name + " --compact").assertFailed(ExitCode.CONFLICT, "compaction off");
         assertThat(run("stream defaults --compact").code()).isEqualTo(ExitCode.USAGE);
 
-        printed(config + " --compact --compaction-lag-max 1h --dirty-ratio 0.1 --tombstone-retention 2d");
+        printed(config + " --compact --compaction-lag-max 1h --compaction-dirty-ratio 0.1 --tombstone-retention 2d");
         run(config + " --compaction-lag-min 2h").assertFailed(ExitCode.USAGE, "must not exceed");
         printed(config + " --compaction-lag-min 2h --compaction-lag-max 3h");
 
