@@ -61,11 +61,12 @@ final class KafkaCompactionTest {
 
     @Test
     void fourClientsReadTheSameRecordsToTheEnd() throws Exception {
-        for (String program : List.of("kcat", "npm", "pip")) {
+        for (String program : List.of("kcat", "npm")) {
             Programs.require(Programs.installed(program) != null, program + " is not installed");
         }
         sandbox.run("", List.of("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "kafkajs@2.2.4"));
-        sandbox.run("", List.of("pip", "install", "--target", ".", "kafka-python==2.0.2", "six==1.17.0"));
+        Programs.require(
+                Files.exists(Path.of("/usr/lib/python3/dist-packages/kafka")), "python3-kafka is not installed");
         String broker = sandbox.broker();
         for (String name : List.of("CreateTime", "LogAppendTime")) {
             CompactedTopic topic = CompactedTopic.write(broker, name);
@@ -76,7 +77,7 @@ final class KafkaCompactionTest {
             for (List<String> client : List.of(
                     List.of("kcat", "-CeqZ", "-b", broker, "-t", name, "-f", "%o %T %k %s\\n"),
                     List.of("node", sandbox.resource("compacted.js").toString(), broker, name),
-                    List.of("python3", sandbox.resource("compacted.py").toString(), broker, name))) {
+                    List.of("/usr/bin/python3", sandbox.resource("compacted.py").toString(), broker, name))) {
                 assertThat(sandbox.run("", client).lines()).as("%s", client).containsExactlyElementsOf(expected);
             }
         }

@@ -1,11 +1,6 @@
 """Prints the offset, timestamp, key and value of each record of a topic, up to its end offset."""
 import sys
 
-import six
-
-# The copy of six in kafka-python 2.0.2 does not load in Python 3.12.
-sys.modules["kafka.vendor.six.moves"] = six.moves
-
 from kafka import KafkaConsumer, TopicPartition
 
 consumer = KafkaConsumer(bootstrap_servers=sys.argv[1], max_partition_fetch_bytes=400)
