@@ -67,6 +67,7 @@ final class KeyCompactor {
     private final PeriodicTask visits;
     private final PeriodicTask passes;
     private final Set<StreamId> queue = new LinkedHashSet<>();
+    private final Set<StreamId> unplanned = new LinkedHashSet<>();
     private final Map<StreamId, Long> uncompactedBytes = new LinkedHashMap<>();
     private final Map<StreamId, Long> dueSinceNanos = new LinkedHashMap<>();
     private final Counter completedPasses;
@@ -161,7 +162,7 @@ final class KeyCompactor {
             forget(stream);
         } else if (!visits.isClosed()) {
             // The janitor warns of unreadable streams in general.
-            LOG.atLevel(uncompactedBytes.containsKey(stream) ? Level.WARN : Level.DEBUG)
+            LOG.atLevel(uncompactedBytes.containsKey(stream) && unplanned.add(stream) ? Level.WARN : Level.DEBUG)
                     .log(
                             "cannot plan the compaction of a stream, retrying later: {} stream={}",
                             failure.toString(),
@@ -193,6 +194,7 @@ final class KeyCompactor {
         StreamId id = stream.id();
         long bytes = CompactionState.bytesBetween(stream, plan.cleanOffset(), Long.MAX_VALUE);
         uncompacted.add(bytes - Objects.requireNonNullElse(uncompactedBytes.put(id, bytes), 0L));
+        unplanned.remove(id);
         boolean passDue = plan.isPassDue();
         setDue(id, passDue);
         if (passDue && mayStart(plan) && queue.add(id)) {
@@ -240,6 +242,7 @@ final class KeyCompactor {
     }
 
     private void forget(StreamId stream) {
+        unplanned.remove(stream);
         uncompacted.add(-Objects.requireNonNullElse(uncompactedBytes.remove(stream), 0L));
         setDue(stream, false);
     }

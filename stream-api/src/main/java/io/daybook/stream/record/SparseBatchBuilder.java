@@ -21,7 +21,7 @@ public final class SparseBatchBuilder {
     private record Survivor(long offset, long timestamp, long txid, int attributes, int length, BatchHeader source) {}
 
     private final long seq;
-    private final Codec codec;
+    private final AdaptiveCompression compression;
     private final int targetBytes;
     private final ByteBuf contents = Unpooled.buffer();
     private final ByteBuf plain = Unpooled.buffer();
@@ -38,7 +38,7 @@ public final class SparseBatchBuilder {
     public SparseBatchBuilder(long seq, long startOffset, Codec codec, int targetBytes) {
         this.seq = seq;
         this.baseOffset = startOffset;
-        this.codec = codec;
+        this.compression = new AdaptiveCompression(codec);
         this.targetBytes = targetBytes;
     }
 
@@ -113,9 +113,12 @@ public final class SparseBatchBuilder {
             plain.writeBytes(contents, each.length());
         }
         int plainLength = plain.readableBytes();
-        byte[] compressed = codec == Codec.NONE || plainLength == 0
-                ? null
-                : Compression.compress(codec, plain.array(), plainLength);
+        Codec codec = plainLength == 0 ? Codec.NONE : compression.next();
+        byte[] compressed = null;
+        if (codec != Codec.NONE) {
+            compressed = Compression.compress(codec, plain.array(), plainLength);
+            compression.onAttempt(compressed != null);
+        }
         Codec used = compressed == null ? Codec.NONE : codec;
         int length = compressed == null ? plainLength : compressed.length;
         int headerLength = RecordFormat.headerBytes(source.eventTimes());
