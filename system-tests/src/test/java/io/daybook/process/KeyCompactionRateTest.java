@@ -15,6 +15,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterOptions;
 import io.daybook.suite.NumberProperty;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -148,7 +149,7 @@ class KeyCompactionRateTest {
     private double p99Millis(long intervalNanos) {
         List<CompletableFuture<Long>> latencies = new ArrayList<>();
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
-        try (LogWriter writer = daybook.openWriter("load")) {
+        try (LogWriter writer = daybook.openWriter("load", WriterOptions.ORDERED)) {
             writer.append("start");
             long start = System.nanoTime();
             for (long elapsed = 0; elapsed < TimeUnit.SECONDS.toNanos(15); elapsed += intervalNanos) {
@@ -180,11 +181,12 @@ class KeyCompactionRateTest {
 
     private void fill(String name, int keys, int updates) {
         daybook.create(name);
-        try (LogWriter writer = daybook.openWriter(name)) {
+        try (LogWriter writer = daybook.openWriter(name, WriterOptions.ORDERED)) {
             for (long index = 0; index < (long) keys * updates; index += APPEND_RECORDS) {
                 writer.appendAsync(records(index % keys), AppendOptions.DEFAULT);
             }
         }
+        assertThat(daybook.describe(name).tail()).isEqualTo((long) keys * updates);
     }
 
     /** The first request removes nothing. It makes the worker follow the stream, so that the pass starts without a delay. */
