@@ -2,6 +2,7 @@ package io.daybook.namespace.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.audit.Deletions;
+import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -13,6 +14,8 @@ import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.TopicCompaction;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -271,9 +274,29 @@ public final class StreamDirectory {
                             throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
                         }
                         return features.checkCompaction(name.value(), found.value(), next)
+                                .thenCompose(permitted -> checkTopicLags(found.value(), next.compaction()))
                                 .thenCompose(checked -> guard.writeAndRaise(
                                         streams.writeOps(mutation.apply(found.value()), found.version())));
                     }));
+        });
+    }
+
+    /** Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less protection. */
+    private Promise<Void> checkTopicLags(StreamMetadata stream, CompactionPolicy next) {
+        if (!next.enabled() || !stream.config().compaction().equals(CompactionPolicy.OFF)) {
+            return loop.completed(null);
+        }
+        return readLive(TopicMetadata.topicId(stream)).thenAccept(first -> {
+            CompactionPolicy declared = TopicCompaction.apply(next, TopicMetadata.declaredConfigs(first.value()));
+            if (next.lagMin().compareTo(declared.lagMin()) < 0
+                    || next.tombstoneRetention().compareTo(declared.tombstoneRetention()) < 0) {
+                throw new StreamException.Invalid(
+                        "the Kafka configs of stream '%s' ask for a minimum compaction lag of %s and a tombstone retention of %s; set at least these when you turn compaction on"
+                                .formatted(
+                                        stream.name(),
+                                        Durations.format(declared.lagMin()),
+                                        Durations.format(declared.tombstoneRetention())));
+            }
         });
     }
 

@@ -55,7 +55,8 @@ public final class SparseBatchBuilder {
     public List<RecordBatch> add(RecordCursor records, Predicate<RecordCursor> keep) {
         BatchHeader source = records.header();
         List<RecordBatch> completed = new ArrayList<>();
-        if (source.endOffset() - baseOffset > Integer.MAX_VALUE) {
+        if (source.endOffset() - baseOffset > Integer.MAX_VALUE
+                || (lastSource != null && source.maxEventTime() < lastSource.maxEventTime())) {
             completed.addAll(finish());
         }
         while (records.next()) {

@@ -97,6 +97,20 @@ class SparseBatchBuilderTest {
     }
 
     @Test
+    void keepsEventTimesAboveTheLargestOfALaterBatch() {
+        List<StoredBatch> sources = new ArrayList<>();
+        for (int offset = 0; offset < 2; offset++) {
+            OpenBatch open = new OpenBatch(UnpooledByteBufAllocator.DEFAULT, offset, false, true, false, 0);
+            open.add(LogRecord.of("v").withEventTime(9 - offset));
+            try (RecordBatch batch = open.seal(new BatchStamp(1, 1, 1, 0, false, 1, 0, 0, 0), Codec.NONE)) {
+                sources.add(batch.stored());
+            }
+        }
+
+        assertThat(decode(repack(sources, Codec.NONE, offset -> true))).isEqualTo(decode(sources));
+    }
+
+    @Test
     void cutsOffTheStartOfABatch() {
         StoredBatch whole = dense(0, 10, 1000, true);
         StoredBatch suffix = SparseBatchBuilder.suffix(whole, 4);

@@ -63,6 +63,28 @@ public final class ProxyProcess implements AutoCloseable {
             ScanConfig scan,
             RewriteLimits rewrite) {
 
+        /** Creates a configuration with the default memory for compaction. */
+        public Config(
+                MetadataUri metadata,
+                ClientConfig client,
+                NamespaceConfig namespace,
+                ProxyConfig proxy,
+                ScanConfig scan,
+                DataSize rewriteRate) {
+            this(
+                    metadata,
+                    client,
+                    namespace,
+                    proxy,
+                    scan,
+                    new RewriteLimits(rewriteRate, RewriteLimits.DEFAULT.compactionMemory()));
+        }
+
+        /** Returns how much merging and compaction may read per second. */
+        public DataSize rewriteRate() {
+            return rewrite.rate();
+        }
+
         /** Creates a configuration with the default limits for merging and compaction. */
         public Config(
                 MetadataUri metadata,

@@ -154,7 +154,18 @@ final class AlterConfigsHandler implements ApiHandler {
         if (compactionPermitted) {
             TopicSettingTable.checkCompaction(first, change.apply(first));
         }
-        return change;
+        return current -> {
+            TopicConfig next = change.apply(current);
+            // A tool that sends back the described policy does not mean to compact further partitions.
+            if (first.describedCleanup() != first.cleanup()
+                    && next.cleanup() == first.describedCleanup()
+                    && !current.describedCleanup().compacts()) {
+                throw new StreamException.Invalid(
+                        "only some partitions of topic '%s' are compacted; omit cleanup.policy, or first run 'daybook stream config --compact' for the others"
+                                .formatted(resource.resourceName()));
+            }
+            return next;
+        };
     }
 
     private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {

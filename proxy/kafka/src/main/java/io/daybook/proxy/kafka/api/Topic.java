@@ -54,9 +54,9 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
                 : maxMessageBytesOf(config);
     }
 
-    /** Returns whether {@code cleanup.policy} includes {@code compact}. */
+    /** Returns whether a Kafka client has put {@code compact} into {@code cleanup.policy}, which applies to all partitions. */
     public boolean compacted() {
-        return settings.describedCleanup().compacts();
+        return settings.cleanup().compacts();
     }
 
     /** Returns whether new records get the time of their append instead of the producer's timestamp. */

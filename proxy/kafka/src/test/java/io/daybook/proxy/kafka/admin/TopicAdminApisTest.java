@@ -437,6 +437,26 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void doesNotSpreadTheCompactionOfOnePartition() throws Exception {
+        create(2, Map.of()).get();
+        DAYBOOK.configure(topic, stream -> stream.withCompaction(CompactionPolicy.ON));
+
+        assertFails(
+                alter(OpType.SET, "cleanup.policy", overrides().get("cleanup.policy")),
+                InvalidConfigurationException.class);
+        assertThat(streamConfig(1).compaction().enabled()).isFalse();
+    }
+
+    @Test
+    void refusesNativeCompactionThatOverlooksTheStoredLag() throws Exception {
+        create(2, Map.of("min.compaction.lag.ms", "60000")).get();
+        DAYBOOK.configure(topic + "/1", stream -> stream.withCompaction(CompactionPolicy.OFF));
+
+        assertThatThrownBy(() -> DAYBOOK.configure(topic + "/1", stream -> stream.withCompaction(CompactionPolicy.ON)))
+                .hasMessageContaining("minimum compaction lag of 1m");
+    }
+
+    @Test
     void suspendsTheRetentionUnderTheEmptyPolicy() throws Exception {
         create(1, Map.of("retention.ms", "5000", "cleanup.policy", "")).get();
         grow(2, false).get();
