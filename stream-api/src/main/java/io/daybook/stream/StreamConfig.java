@@ -67,7 +67,8 @@ public record StreamConfig(
             Retention.FOREVER,
             false,
             false,
-            Map.of());
+            Map.of(),
+            CompactionPolicy.OFF);
 
     // The same limit as for ledgers.
     private static final int ENSEMBLE_MAX = 64;
@@ -127,43 +128,6 @@ public record StreamConfig(
         properties = checkedCopy(Objects.requireNonNull(properties, "the properties must not be null"));
     }
 
-    /**
-     * Creates a configuration without compaction.
-     *
-     * @hidden
-     */
-    @Internal
-    public StreamConfig(
-            Replication replication,
-            DigestType digestType,
-            Codec codec,
-            TxidMode txidMode,
-            long initialOffset,
-            DataSize segmentSizeMax,
-            Duration segmentAgeMax,
-            DataSize recordSizeMax,
-            DataSize batchSizeMax,
-            Retention retention,
-            boolean fenceRequired,
-            boolean eventTimes,
-            Map<String, String> properties) {
-        this(
-                replication,
-                digestType,
-                codec,
-                txidMode,
-                initialOffset,
-                segmentSizeMax,
-                segmentAgeMax,
-                recordSizeMax,
-                batchSizeMax,
-                retention,
-                fenceRequired,
-                eventTimes,
-                properties,
-                CompactionPolicy.OFF);
-    }
-
     private static Map<String, String> checkedCopy(Map<String, String> properties) {
         long bytes = 0;
         for (Map.Entry<String, String> property : properties.entrySet()) {
@@ -214,7 +178,8 @@ public record StreamConfig(
                 retention,
                 fenceRequired,
                 false,
-                Map.of());
+                Map.of(),
+                CompactionPolicy.OFF);
     }
 
     /**

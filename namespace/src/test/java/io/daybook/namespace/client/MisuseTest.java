@@ -289,6 +289,9 @@ class MisuseTest {
         if (type == int.class) {
             return List.of(Integer.MIN_VALUE, -1, 0, Integer.MAX_VALUE);
         }
+        if (type == double.class) {
+            return List.of(Double.NaN, -1.0, Double.POSITIVE_INFINITY);
+        }
         if (type == boolean.class) {
             return List.of(true, false);
         }

@@ -2,6 +2,7 @@ package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
 import io.netty.buffer.ByteBuf;
@@ -83,6 +84,11 @@ public final class RecordFormat {
                 || eventTimes
                         && attrs < ATTR_NULL_HEADER_VALUES << 1
                         && (attrs & (ATTR_HEADERS | ATTR_NULL_HEADER_VALUES)) != ATTR_NULL_HEADER_VALUES;
+    }
+
+    /** Returns whether a batch that a reader has verified is {@linkplain BatchHeader#sparse sparse}. */
+    public static boolean isSparse(StoredBatch batch) {
+        return batch.bytes()[3] == KIND_SPARSE;
     }
 
     /** Decodes and validates the header, including the body length. Does not read the body. Borrows {@code entry}. */

@@ -13,7 +13,6 @@ import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.record.RecordFormat;
-import io.netty.buffer.Unpooled;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -128,7 +127,7 @@ final class SharedTail {
 
     private boolean hasHoles(Records records) {
         for (StoredBatch batch : records.batches()) {
-            if (RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes())).sparse()) {
+            if (RecordFormat.isSparse(batch)) {
                 return true;
             }
         }
