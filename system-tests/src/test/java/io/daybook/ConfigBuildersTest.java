@@ -36,6 +36,7 @@ import io.daybook.proxy.server.OriginConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ServerTls;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.TxidMode;
@@ -145,7 +146,8 @@ final class ConfigBuildersTest {
                                 Retention.of(mib(4)),
                                 true,
                                 true,
-                                Map.of("key", "value"))),
+                                Map.of("key", "value"),
+                                CompactionPolicy.ON)),
                 pair(
                         NamespaceConfig.DEFAULT,
                         new NamespaceConfig("/root", "name", "address", writer, reader, seconds(1), 4, "localhost:1")),
