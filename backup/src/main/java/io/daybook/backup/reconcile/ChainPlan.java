@@ -14,6 +14,7 @@ import io.daybook.stream.record.proto.ReplacementUse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +107,8 @@ record ChainPlan(
     private static final class Chain {
         private final StreamMetadata stream;
         private final Evidence evidence;
+        private final SegmentChoice choice;
+        private final Set<LedgerId> outdated;
         private final List<Link> links = new ArrayList<>();
         private final SortedMap<LedgerId, String> unused = new TreeMap<>();
         private final SortedMap<LedgerId, String> kept;
@@ -123,6 +126,8 @@ record ChainPlan(
         Chain(StreamMetadata stream, Evidence evidence, SegmentChoice choice) {
             this.stream = stream;
             this.evidence = evidence;
+            this.choice = choice;
+            this.outdated = choice.outdated();
             this.kept = new TreeMap<>(choice.foreign());
             this.head = stream.head();
             this.end = stream.segments().isEmpty() || stream.segments().get(0).state() == State.NEXT
@@ -167,6 +172,16 @@ record ChainPlan(
                         "no bookie has segment %d, with the offsets %d to %d"
                                 .formatted(next.seq(), next.startOffset(), next.endOffset() - 1));
                 explain(next.endOffset(), !next.isPresent() || next.depleted(), defect);
+            }
+            if (!lost
+                    && next.isPresent()
+                    && next.endOffset() > Math.max(head, next.startOffset())
+                    && outdated.contains(next.ledger())) {
+                explain(
+                        next.endOffset(),
+                        mayLinger(next) && !choice.hasDamagedSuccessor(next),
+                        "the compacted form of segment %d is missing or damaged, and its older form can bring back deleted keys"
+                                .formatted(next.seq()));
             }
             if (next.isPresent() && next.endOffset() > Math.max(head, next.startOffset()) && !mayLinger(next)) {
                 hasLiveRecords = true;

@@ -5,14 +5,17 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.SegmentInfo.State;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.record.proto.ReplacementUse;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,6 +87,28 @@ record SegmentChoice(
             }
         }
         return new SegmentChoice(List.copyOf(chosen.values()), superseded, foreign, conflict);
+    }
+
+    /** Returns the chosen ledgers whose compacted form is missing, although a later one may lack their keys' tombstones. */
+    Set<LedgerId> outdated() {
+        Set<LedgerId> outdated = new TreeSet<>();
+        ReplacementLabel later = ReplacementLabel.getDefaultInstance();
+        for (int index = chosen.size() - 1; index >= 0; index--) {
+            FoundSegment each = chosen.get(index);
+            if (each.startOffset() < later.getHorizon() && each.lineage().version() < later.getCleanVersion()) {
+                outdated.add(each.ledger());
+            }
+            if (each.label().getHorizon() > later.getHorizon()) {
+                later = each.label();
+            }
+        }
+        return outdated;
+    }
+
+    /** Returns whether newer content for a chosen ledger is damaged, and does not seem to have been deleted. */
+    boolean hasDamagedSuccessor(FoundSegment segment) {
+        return superseded.stream()
+                .anyMatch(each -> each.overlaps(segment) && each.defect() != null && !each.depleted());
     }
 
     private static NavigableMap<Long, FoundSegment> chooseReplacements(

@@ -269,6 +269,41 @@ class ChainPlanTest {
                 .containsExactly("10:0-5", "11:5-7");
     }
 
+    @Test
+    void neverSilentlyJoinsOldValuesWithASegmentThatMayLackTheirTombstones() {
+        ReplacementUse compact = ReplacementUse.USE_COMPACT;
+        FoundSegment fenced = written(10, 1, 1, 0, 5);
+        FoundSegment released = segment(10, 1, 1, 0, List.of(end(1, 5, Marker.RELEASE)));
+        FoundSegment clean = replacement(20, 1, compact, 1, 1, 0, 5);
+        FoundSegment damaged = new FoundSegment(
+                clean.ledger(), 1, 1, null, clean.label(), 0, clean.start(), clean.ends(), "a hole", false);
+        FoundSegment later = segment(
+                23,
+                2,
+                1,
+                5,
+                List.of(end(1, 9, Marker.SNAPSHOT)),
+                label(4, compact, 2, 9).toBuilder()
+                        .setHorizon(9)
+                        .setCleanVersion(1)
+                        .build());
+
+        for (ChainPlan plan :
+                List.of(plan(fenced, damaged, later), plan(released, later), plan(DISKS_LOST, fenced, later))) {
+            assertThat(links(plan)).containsExactly("10:0-5", "23:5-9");
+            assertThat(plan.losses()).first().asString().contains("segment 1", "deleted keys");
+        }
+        assertThat(links(plan(fenced, later)))
+                .as("a truncation has deleted the compacted form")
+                .containsExactly("23:5-9");
+        assertThat(links(plan(fenced, clean, later))).containsExactly("20:0-5", "23:5-9");
+        assertThat(plan(fenced, clean, later).losses()).isEmpty();
+        assertThat(plan(fenced, damaged, replacement(21, 2, compact, 2, 2, 5, 9))
+                        .losses())
+                .as("all tombstones remain")
+                .isEmpty();
+    }
+
     private ChainPlan plan(FoundSegment... found) {
         return plan(ALL_BOOKIES, found);
     }

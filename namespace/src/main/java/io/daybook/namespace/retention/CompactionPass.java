@@ -62,7 +62,7 @@ final class CompactionPass {
         this.start = plan.cleanOffset();
         this.horizon = before.stored().getCompaction().getHorizon();
         this.mappedEnd = plan.limit();
-        this.newest = new NewestOffsets(Math.max(0, mappedEnd - start), memoryBytes, entropy);
+        this.newest = new NewestOffsets(start, Math.max(0, mappedEnd - start), memoryBytes, entropy);
         this.nextReport = Deadline.after(loop.clock(), PROGRESS_INTERVAL);
     }
 
@@ -98,7 +98,8 @@ final class CompactionPass {
     private Promise<Boolean> replaceFrom(StreamMetadata stream, long position) {
         List<SegmentInfo> run = nextRun(stream, position);
         if (run.isEmpty()) {
-            return rewrites.change(handle, CompactionState.endPass(mappedEnd)).thenApply(ended -> true);
+            return rewrites.change(handle, CompactionState.endPass(before, mappedEnd))
+                    .thenApply(ended -> true);
         }
         if (!isWanted(stream) || !Rewrites.canStart(stream, run.size())) {
             return loop.completed(false);
@@ -158,7 +159,7 @@ final class CompactionPass {
         boolean tombstone = record.valueLength() < 0;
         // The last record stays, so that consumers reach the end offset.
         boolean removable = offset < Math.min(mappedEnd, plan.limit() - 1);
-        if (removable && (offset < before.head() || (tombstone && offset < horizon) || newest.get(record) > offset)) {
+        if (removable && (offset < before.head() || (tombstone && offset < horizon) || newest.isSuperseded(record))) {
             removed++;
             return false;
         }

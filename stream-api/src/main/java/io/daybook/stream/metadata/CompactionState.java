@@ -99,13 +99,14 @@ public final class CompactionState {
         return change("report-compaction", state -> state.setPassPercent(percent));
     }
 
-    /** Records that all segments before {@code clean} have been replaced. */
-    public static Mutation endPass(long clean) {
-        return change(
-                "end-compaction",
-                state -> withoutFailure(state)
-                        .clearPassPercent()
-                        .setCleanOffset(Math.max(state.getCleanOffset(), clean)));
+    /** Records that all segments before {@code clean} have been replaced since the stream's metadata was {@code seen}. */
+    public static Mutation endPass(StreamMetadata seen, long clean) {
+        return change("end-compaction", state -> {
+            if (clean > state.getCleanOffset()) {
+                state.setCleanOffset(clean).setCleanVersion(seen.stored().getLastVersion() + 1);
+            }
+            return withoutFailure(state).clearPassPercent();
+        });
     }
 
     /** Records the failure of a pass that has started from {@code seen}. */

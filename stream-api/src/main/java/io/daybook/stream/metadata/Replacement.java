@@ -55,6 +55,8 @@ public record Replacement(
                 .setFirstEpoch(run.get(0).firstEpoch())
                 .setEndOffset(last().endOffset())
                 .setSourceVersion(last().lineage().version())
+                .setHorizon(begun.stored().getCompaction().getHorizon())
+                .setCleanVersion(begun.stored().getCompaction().getCleanVersion())
                 .build();
     }
 
