@@ -17,13 +17,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,6 +47,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kafka")
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 final class KafkaCompactionTest {
+    private static final int KILLS = 2;
+    // At the proxy's rate, a rewrite needs four seconds for this.
+    private static final int PADDING_BYTES = 256 << 10;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
@@ -48,7 +62,7 @@ final class KafkaCompactionTest {
     void startCluster() throws IOException {
         bookies = EmbeddedBookies.start(3);
         proxy = new KafkaProxyProcess(
-                directory.resolve("proxy.log"), bookies.uri().toString());
+                directory.resolve("proxy.log"), bookies.uri().toString(), "janitor.rewrite.rate=64KiB");
         sandbox = new KafkaSandbox(directory, proxy);
     }
 
@@ -84,7 +98,7 @@ final class KafkaCompactionTest {
     }
 
     @Test
-    void streamsRestoresEveryCountAfterAKillDuringCompaction() throws Exception {
+    void streamsRestoresEveryCountAfterKillsDuringCompaction() throws Exception {
         String classPath = sandbox.compile(
                 "WordCount.java",
                 Programs.classPath("org.apache.kafka:kafka-streams:4.3.1", KafkaEcosystemTest.LOGGER));
@@ -100,7 +114,7 @@ final class KafkaCompactionTest {
         first.destroy();
         first.waitFor();
 
-        compactWithAKill(List.of("word-count-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog"));
+        compactWithKills(List.of("word-count-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog"));
         sandbox.produce("lines", List.of(String.join(" ", words), "end"));
         sandbox.start(log, KafkaSandbox.java(classPath, "WordCount", sandbox.broker(), "empty-state"));
 
@@ -112,7 +126,7 @@ final class KafkaCompactionTest {
     }
 
     @Test
-    void connectRestoresItsConfigAndOffsetAfterAKillDuringCompaction() throws Exception {
+    void connectRestoresItsConfigAndOffsetAfterKillsDuringCompaction() throws Exception {
         List<String> worker = KafkaEcosystemTest.connectWorker(sandbox, directory);
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", sandbox.broker()))) {
             admin.createTopics(List.of(
@@ -141,7 +155,7 @@ final class KafkaCompactionTest {
         first.destroy();
         first.waitFor();
 
-        compactWithAKill(List.of("connect-offsets", "connect-configs"));
+        compactWithKills(List.of("connect-offsets", "connect-configs"));
         Files.writeString(source, "four\n", StandardOpenOption.APPEND);
         sandbox.start(log, worker);
 
@@ -150,27 +164,38 @@ final class KafkaCompactionTest {
                 .containsExactly("one", "two", "three", "four");
     }
 
-    /** Kills the proxy as soon as it has begun a pass, and waits until its successor has compacted the topics. */
-    private void compactWithAKill(List<String> topics) throws Exception {
+    /** Kills the proxy during successive rewrites of the first topic, and waits until all topics are compacted. */
+    private void compactWithKills(List<String> topics) throws Exception {
         try (Daybook daybook = Daybook.connect(proxy.metadata());
                 Connection connection = Connection.open(proxy.metadata(), ClientConfig.DEFAULT)) {
             StreamNodes nodes = new StreamNodes(
                     connection.store(),
                     connection.binding("/daybook", "default").resolve().join());
             StreamId watched = daybook.open(topics.get(0)).id();
+            Callable<StreamMetadata> metadata = () -> Objects.requireNonNull(
+                            nodes.readLinearizable(watched, connection.loop()).join())
+                    .value();
+            long padding = pad(topics.get(0));
             topics.forEach(topic -> daybook.open(topic).requestCompaction().join());
-            Awaitility.await("a pass has begun")
-                    .pollInterval(Duration.ofMillis(1))
-                    .atMost(Duration.ofMinutes(2))
-                    .until(() -> {
-                        StreamMetadata stream = Objects.requireNonNull(
-                                        nodes.readLinearizable(watched, connection.loop())
-                                                .join())
-                                .value();
-                        return stream.rewriteLedger() != null || CompactionState.cleanOffset(stream) > 0;
-                    });
-            proxy.process().kill();
-            proxy.restart();
+            Set<String> killedWorkers = new HashSet<>();
+            while (killedWorkers.size() < KILLS) {
+                StreamMetadata running = Awaitility.await("a live worker has registered a rewrite")
+                        .pollInterval(Duration.ofMillis(50))
+                        .atMost(Duration.ofMinutes(2))
+                        .until(
+                                metadata,
+                                stream -> stream.rewriteWorker() != null
+                                        && !killedWorkers.contains(stream.rewriteWorker()));
+                proxy.process().kill();
+
+                StreamMetadata interrupted = metadata.call();
+                assertThat(interrupted.rewriteWorker())
+                        .as("the worker of the unfinished rewrite")
+                        .isEqualTo(running.rewriteWorker());
+                assertThat(CompactionState.cleanOffset(interrupted)).isLessThanOrEqualTo(padding);
+                killedWorkers.add(Objects.requireNonNull(running.rewriteWorker()));
+                proxy.restart();
+            }
 
             for (String topic : topics) {
                 long tail = daybook.describe(topic).tail();
@@ -181,6 +206,24 @@ final class KafkaCompactionTest {
                                                 .cleanOffset()
                                         == tail);
             }
+        }
+    }
+
+    /** Repeats the last record with a large header, which leaves the state unchanged. Returns the new offset. */
+    private long pad(String topic) throws Exception {
+        Map<String, Object> settings = Map.of("bootstrap.servers", sandbox.broker());
+        TopicPartition partition = new TopicPartition(topic, 0);
+        byte[] incompressible = new byte[PADDING_BYTES];
+        new Random(1).nextBytes(incompressible);
+        try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
+            consumer.assign(List.of(partition));
+            consumer.seekToEnd(List.of(partition));
+            consumer.seek(partition, consumer.position(partition) - 1);
+            var last = consumer.poll(Duration.ofMinutes(1)).iterator().next();
+            var copy = new ProducerRecord<>(topic, 0, last.timestamp(), last.key(), last.value());
+            copy.headers().add("padding", incompressible);
+            return producer.send(copy).get().offset();
         }
     }
 }
