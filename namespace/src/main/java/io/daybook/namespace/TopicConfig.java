@@ -76,7 +76,13 @@ public record TopicConfig(
 
     /** Returns the configuration that the streams of the partitions have. */
     public StreamConfig effective() {
-        return cleanup == Cleanup.COMPACT || cleanup == Cleanup.NONE ? stream.withRetention(Retention.FOREVER) : stream;
+        if (cleanup != Cleanup.COMPACT && cleanup != Cleanup.NONE) {
+            return stream;
+        }
+        // Only the limits are suspended, because compaction also spares unread records.
+        Retention requested = stream.retention();
+        return stream.withRetention(
+                requested.unread() ? Retention.FOREVER.withUnread(requested.unreadSizeMax()) : Retention.FOREVER);
     }
 
     public TopicConfig withStream(StreamConfig next) {

@@ -4,6 +4,8 @@ import io.daybook.namespace.TopicCompaction;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
 import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -30,7 +32,7 @@ final class TopicConfigFormat {
 
     static TopicConfig readStored(StreamMetadata partition) {
         return new TopicConfig(
-                TopicMetadata.requestedConfig(partition),
+                requested(partition),
                 switch (TopicMetadata.cleanup(partition)) {
                     case CLEANUP_DELETE -> Cleanup.DELETE;
                     case CLEANUP_COMPACT -> TopicMetadata.hasEmptyPolicy(partition) ? Cleanup.NONE : Cleanup.COMPACT;
@@ -46,6 +48,27 @@ final class TopicConfigFormat {
                 StreamFeature.KAFKA_BATCHES.isSetIn(partition));
     }
 
+    /** A native client may have protected unread records after the retention was suspended. */
+    private static StreamConfig requested(StreamMetadata partition) {
+        StreamConfig requested = TopicMetadata.requestedConfig(partition);
+        Retention current = partition.config().retention();
+        return current.unread()
+                ? requested.withRetention(requested.retention().withUnread(current.unreadSizeMax()))
+                : requested;
+    }
+
+    /**
+     * Returns the configuration to store for the end of a suspension. Only earlier releases need a copy of the protection of
+     * unread records. They cannot open a compacted stream, where the copy would undo a native client's removal of it.
+     */
+    private static StreamConfig toResume(TopicConfig config) {
+        StreamConfig stream = config.stream();
+        Retention retention = stream.retention();
+        return retention.unread() && stream.compaction().enabled() && !stream.equals(config.effective())
+                ? stream.withRetention(Retention.of(retention.ageMax()).withSizeMax(retention.sizeMax()))
+                : stream;
+    }
+
     static StreamMetadata write(StreamMetadata partition, TopicConfig config) {
         boolean first = TopicMetadata.partition(partition) == 0;
         // A copy of the configs in each partition could exceed the size of the transaction that creates the topic.
@@ -57,7 +80,7 @@ final class TopicConfigFormat {
                         first ? config.replicationFactor() : 1,
                         config.cleanup() == Cleanup.NONE),
                 config.effective(),
-                config.stream(),
+                toResume(config),
                 switch (config.cleanup()) {
                     case DELETE -> TopicCleanup.CLEANUP_DELETE;
                     // Earlier releases reject an unknown policy, and keep every record under this one.

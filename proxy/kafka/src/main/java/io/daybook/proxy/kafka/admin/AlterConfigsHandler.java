@@ -151,14 +151,18 @@ final class AlterConfigsHandler implements ApiHandler {
             boolean compactionPermitted) {
         UnaryOperator<TopicConfig> change = current ->
                 apply(resource, deleteOthers ? resetOthers(resource, first, current, defaults) : current, defaults);
+        TopicConfig nextFirst = change.apply(first);
         if (compactionPermitted) {
-            TopicSettingTable.checkCompaction(first, change.apply(first));
+            TopicSettingTable.checkCompaction(first, nextFirst);
         }
         return current -> {
             TopicConfig next = change.apply(current);
-            // A tool that sends back the described policy does not mean to compact further partitions.
+            // A tool that sends back the described policy does not mean to compact further partitions. An edit of
+            // that list must not store compact in partition 0 alone, whose policy stands for the whole topic.
             if (first.describedCleanup() != first.cleanup()
-                    && next.cleanup() == first.describedCleanup()
+                    && nextFirst.cleanup().compacts()
+                    && (next.cleanup() == first.describedCleanup()
+                            || !next.cleanup().compacts())
                     && !current.describedCleanup().compacts()) {
                 throw new StreamException.Invalid(
                         "only some partitions of topic '%s' are compacted; omit cleanup.policy, or first run 'daybook stream config --compact' for the others"

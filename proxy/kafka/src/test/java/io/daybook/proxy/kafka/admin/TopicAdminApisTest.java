@@ -444,7 +444,32 @@ final class TopicAdminApisTest {
         assertFails(
                 alter(OpType.SET, "cleanup.policy", overrides().get("cleanup.policy")),
                 InvalidConfigurationException.class);
+        assertFails(alter(OpType.APPEND, "cleanup.policy", "delete"), InvalidConfigurationException.class);
+        assertFails(alter(OpType.SUBTRACT, "cleanup.policy", "delete"), InvalidConfigurationException.class);
         assertThat(streamConfig(1).compaction().enabled()).isFalse();
+    }
+
+    @Test
+    void keepsTheProtectionOfUnreadRecordsWhileTheRetentionIsSuspended() throws Exception {
+        Retention unread = Retention.FOREVER.withUnread(DataSize.gibibytes(1));
+        Retention limited = unread.withAgeMax(Duration.ofDays(1));
+        create(1, Map.of()).get();
+        DAYBOOK.configure(topic, stream -> stream.withRetention(limited));
+
+        alter(OpType.SET, "cleanup.policy", "compact").get();
+        grow(2, false).get();
+        assertThat(streamConfig(0).retention()).isEqualTo(unread);
+        assertThat(streamConfig(1).retention()).isEqualTo(unread);
+
+        for (Retention chosen : List.of(Retention.FOREVER, unread)) {
+            DAYBOOK.configure(topic, stream -> stream.withRetention(chosen));
+            alter(OpType.SET, "segment.ms", "5000").get();
+            assertThat(streamConfig(0).retention()).isEqualTo(chosen);
+        }
+
+        alter(OpType.SET, "cleanup.policy", "delete").get();
+        assertThat(streamConfig(0).retention()).isEqualTo(limited);
+        assertThat(streamConfig(1).retention()).isEqualTo(limited);
     }
 
     @Test
