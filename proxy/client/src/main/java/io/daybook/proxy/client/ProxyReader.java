@@ -104,6 +104,9 @@ final class ProxyReader implements StreamReader {
     /** The highest tail that a response has reported. */
     private long reportedTail;
 
+    /** The offset at which the reader was opened. */
+    private long startOffset;
+
     private volatile long offset;
 
     private record WaitingRead(int maxRecords, long maxBytes, Promise<Records> result) {}
@@ -227,7 +230,8 @@ final class ProxyReader implements StreamReader {
         nextSessionStart = StartPosition.offsetIn(stream.id(), received.next());
         endOfStream = received.endOfStream();
         if (!opened.isDone()) {
-            offset = received.next();
+            startOffset = received.next();
+            offset = startOffset;
             opened.complete(this);
         }
         if (received.hasRecords()) {
@@ -482,7 +486,7 @@ final class ProxyReader implements StreamReader {
         private @Nullable ClientCallStreamObserver<ReadRequest> call;
         private final boolean wide;
         private final boolean acceptsHoles;
-        private final boolean resumed = opened.isDone();
+        private final boolean resumed = opened.isDone() && nextSessionStart.value() > startOffset;
         private int requested = 1;
         private boolean responded;
         private long respondedNanos;

@@ -50,7 +50,7 @@ final class ReadChunk {
     /**
      * Verifies a response whose records are expected to start at {@code offset}.
      *
-     * @param resumed whether the reader has had an earlier session
+     * @param resumed whether an earlier session has advanced the reader
      */
     ReadChunk(ReadResponse response, StreamId stream, long offset, ReaderOptions options, boolean resumed) {
         this.acceptsHoles = options.skipped().contains(Gap.Reason.REMOVED);
@@ -94,8 +94,10 @@ final class ReadChunk {
                     null);
         }
         if (options.stored()) {
-            // Compaction may have moved the boundaries of the batches since the earlier session.
-            boolean overlaps = resumed && header.sparse() && header.baseOffset() < next;
+            // Compaction may have moved the boundaries of the batches since the earlier session. A proxy can also
+            // still have the original batch in its buffer, after the reader has had a part of its replacement.
+            boolean overlaps =
+                    resumed && acceptsHoles && (header.sparse() || gaps.isEmpty()) && header.baseOffset() < next;
             stored.add(overlaps ? SparseBatchBuilder.suffix(batch.stored(), next) : batch.stored());
         } else {
             encoded.add(batch);

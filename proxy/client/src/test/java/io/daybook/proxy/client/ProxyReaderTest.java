@@ -20,6 +20,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
@@ -41,6 +42,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProxyReaderTest {
     private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
@@ -114,17 +117,25 @@ class ProxyReaderTest {
 
     /** Returns a response of a stream with the tail 40, with one batch that has only the {@code kept} offsets. */
     private static ReadResponse.Builder sparse(long from, long to, Long... kept) {
+        SparseBatchBuilder builder = new SparseBatchBuilder(1, from, Codec.NONE, 1 << 20);
+        builder.add(RecordCursor.of(dense(from, to)), record -> List.of(kept).contains(record.offset()));
+        return response(builder.finish().get(0).stored());
+    }
+
+    private static StoredBatch dense(long from, long to) {
         OpenBatch open = new OpenBatch(UnpooledByteBufAllocator.DEFAULT, from, false, false, 0);
         for (long offset = from; offset < to; offset++) {
             open.add(LogRecord.of("value"));
         }
-        SparseBatchBuilder builder = new SparseBatchBuilder(1, from, Codec.NONE, 1 << 20);
         try (RecordBatch dense = open.seal(new BatchStamp(7, 1, 1, 0, false, 1, 0, 0), Codec.NONE)) {
-            builder.add(RecordCursor.of(dense.stored()), record -> List.of(kept).contains(record.offset()));
+            return dense.stored();
         }
+    }
+
+    private static ReadResponse.Builder response(StoredBatch batch) {
         return ReadResponse.newBuilder()
-                .addBatches(ByteString.copyFrom(builder.finish().get(0).stored().bytes()))
-                .setNext(to)
+                .addBatches(ByteString.copyFrom(batch.bytes()))
+                .setNext(batch.endOffset())
                 .setTail(40);
     }
 
@@ -155,8 +166,9 @@ class ProxyReaderTest {
         assertThat(reader.offset()).isEqualTo(40);
     }
 
-    @Test
-    void repeatsNoStoredRecordsAfterBatchBoundariesHaveMoved() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void repeatsNoStoredRecordsAfterBatchBoundariesHaveMoved(boolean originalIsBuffered) {
         sessions.add(client -> {
             client.onNext(ReadResponse.getDefaultInstance());
             client.onNext(sparse(0, 10, 3L).build());
@@ -164,12 +176,28 @@ class ProxyReaderTest {
         });
         sessions.add(client -> {
             client.onNext(ReadResponse.newBuilder().setNext(10).build());
-            client.onNext(sparse(0, 40, 3L, 39L).build());
+            client.onNext((originalIsBuffered ? response(dense(0, 40)) : sparse(0, 40, 3L, 39L)).build());
         });
         StreamReader reader = open(ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true));
         Awaiting.real(reader.next());
 
         assertThat(Awaiting.real(reader.next()).batches().get(0).firstOffset()).isEqualTo(10);
+    }
+
+    @Test
+    void keepsTheFirstStoredBatchWholeAfterAReconnect() {
+        ReadResponse position = ReadResponse.newBuilder().setNext(10).build();
+        sessions.add(client -> {
+            client.onNext(position);
+            client.onCompleted();
+        });
+        sessions.add(client -> {
+            client.onNext(position);
+            client.onNext(response(dense(0, 40)).build());
+        });
+        StreamReader reader = open(ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true));
+
+        assertThat(Awaiting.real(reader.next()).batches().get(0).firstOffset()).isZero();
     }
 
     @Test
