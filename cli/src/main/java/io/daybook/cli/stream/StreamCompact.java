@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -35,10 +36,8 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
         long tail = stream.tail().join();
-        StreamInfo info = stream.requestCompaction().join();
-        for (int pass = 1; checkedStatus(info).requested(); pass++) {
-            info = followPass(stream, info, pass, tail);
-        }
+        StreamInfo info = followRequest(
+                () -> stream.describe().join(), stream.requestCompaction().join(), tail);
         long clean = checkedStatus(info).cleanOffset();
         if (clean < tail) {
             System.err.printf("offsets %d to %d remain uncompacted%s%n", clean, tail - 1, explainLimit(info.config()));
@@ -47,8 +46,17 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
         return ExitCode.OK;
     }
 
+    /** Shows the progress of each pass until the request ends. Returns the last description. */
+    static StreamInfo followRequest(Supplier<StreamInfo> describe, StreamInfo start, long tail) {
+        StreamInfo info = start;
+        for (int pass = 1; checkedStatus(info).requested(); pass++) {
+            info = followPass(describe, info, pass, tail);
+        }
+        return info;
+    }
+
     /** Shows progress until the request ends, or a pass stops before {@code tail}. Returns the last description. */
-    private StreamInfo followPass(LogStream stream, StreamInfo start, int pass, long tail) {
+    private static StreamInfo followPass(Supplier<StreamInfo> describe, StreamInfo start, int pass, long tail) {
         long cleanBefore = checkedStatus(start).cleanOffset();
         int percent = 0;
         int stalledPolls = 0;
@@ -57,7 +65,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
                 new CompletableFuture<@Nullable Void>()
                         .completeOnTimeout(null, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS)
                         .join();
-                StreamInfo info = stream.describe().join();
+                StreamInfo info = describe.get();
                 CompactionStatus status = checkedStatus(info);
                 if (!status.requested() || (status.cleanOffset() > cleanBefore && status.cleanOffset() < tail)) {
                     progress.reach(100);
@@ -69,7 +77,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
                             "still waiting; the janitor may be busy with another stream, and 'daybook cluster status' shows whether one is running");
                 }
                 percent = status.passPercent();
-                progress.reach(percent);
+                progress.reach(status.cleanOffset() < tail ? percent : 100);
             }
         }
     }

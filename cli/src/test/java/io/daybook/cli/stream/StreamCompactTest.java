@@ -3,6 +3,7 @@ package io.daybook.cli.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.CommandOutcome;
@@ -10,14 +11,26 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.retention.RewriteLimits;
+import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.StreamInfo;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +55,9 @@ class StreamCompactTest {
             {"key": "c", "value": null}
             """;
 
+    /** A pass can map fewer than ten keys. */
+    private static final RewriteLimits FEW_KEYS = new RewriteLimits(RewriteLimits.DEFAULT.rate(), DataSize.bytes(240));
+
     private static EmbeddedBookies cluster;
     private static ProxyProcess proxy;
     private static Daybook daybook;
@@ -55,7 +71,13 @@ class StreamCompactTest {
         direct(INPUT, "stream append s --create --compact --format json --producer p")
                 .assertSucceeded(1);
         direct("", "stream compact s").assertFailed(ExitCode.UNAVAILABLE, "no janitor runs");
-        proxy = ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT));
+        proxy = ProxyProcess.start(new ProxyProcess.Config(
+                cluster.uri(),
+                ClientConfig.DEFAULT,
+                NamespaceConfig.DEFAULT,
+                ProxyConfig.DEFAULT,
+                ScanConfig.DEFAULT,
+                FEW_KEYS));
         Awaiting.until(
                 "the janitor has started", () -> direct("", "stream compact s").code() == ExitCode.OK);
     }
@@ -137,6 +159,48 @@ class StreamCompactTest {
                         .withDirtyRatio(0.1)
                         .withTombstoneRetention(Duration.ofDays(2)));
         assertThat(feed("x\n", "stream append " + name).err()).contains("needs a key");
+    }
+
+    @Test
+    void waitsForAllPassesIfTheKeysDoNotFitIntoMemory() {
+        String input = IntStream.range(0, 40)
+                .mapToObj(n -> "{\"key\": \"%d\", \"value\": \"%d\"}\n".formatted(n % 20, n))
+                .collect(Collectors.joining());
+        feed(input, "stream append wide --create --compact --format json").assertSucceeded(1);
+
+        assertThat(printed("stream compact wide")).contains("cleanOffset  40");
+        assertThat(printed("stream read wide")).hasSize(20).startsWith("20");
+    }
+
+    @Test
+    void showsOneBarForEachPass() {
+        StreamInfo s = daybook.describe("s");
+        // The request ends a little after the last pass, which must not look like another pass.
+        Iterator<StreamInfo> polls = Stream.of(
+                        new CompactionStatus(0, 80, true, 0, null),
+                        new CompactionStatus(0, 80, true, 50, null),
+                        new CompactionStatus(3, 50, true, 0, null),
+                        new CompactionStatus(6, 20, true, 10, null),
+                        new CompactionStatus(8, 0, true, 0, null),
+                        new CompactionStatus(8, 0, false, 0, null))
+                .map(status ->
+                        new StreamInfo(s.name(), s.id(), s.config(), 0, 0, null, false, 0, 8, List.of(), null, status))
+                .iterator();
+        ByteArrayOutputStream terminal = new ByteArrayOutputStream();
+        PrintStream originalErr = System.err;
+        System.setErr(new PrintStream(terminal, true, UTF_8));
+        System.setProperty("daybook.terminal.columns", "120");
+        try {
+            StreamCompact.followRequest(polls::next, polls.next(), 8);
+        } finally {
+            System.clearProperty("daybook.terminal.columns");
+            System.setErr(originalErr);
+        }
+
+        assertThat(polls).isExhausted();
+        assertThat(terminal.toString(UTF_8))
+                .containsSubsequence("pass 1 100%", "pass 2 100%", "pass 3 100%")
+                .doesNotContain("pass 4");
     }
 
     @Test
