@@ -84,6 +84,8 @@ final class CompatibilityWith007ed675Test {
 
         try (EmbeddedBookies bookies = fixture.start()) {
             checkData(fixture, bookies.uri());
+            // All old records of the partition have the same key, and the new ones have none.
+            Fixture.checkCompaction(bookies.uri(), "orders/1", offset -> offset >= ORDERS.size() - 1);
         }
     }
 

@@ -81,7 +81,21 @@ final class CompatibilityWithB5f88e7Test {
             checkCursors(namespace);
             checkSealedStream(namespace);
             checkAccessRules(cluster);
+            checkCompaction(namespace, cluster);
         }
+    }
+
+    /** No old record is removed: those of "paged" have no key, and "archive/sealed" has only one. */
+    private static void checkCompaction(Namespace namespace, Cluster cluster) {
+        StreamWriter writer = namespace.openWriter("paged").join();
+        LogRecord keyed = LogRecord.of("new").withKey(new byte[1]);
+        long replaced = writer.append(List.of(keyed, keyed), AppendOptions.DEFAULT)
+                .join()
+                .firstOffset();
+        writer.close().join();
+
+        Fixture.checkCompaction(cluster.uri(), "paged", offset -> offset != replaced);
+        Fixture.checkCompaction(cluster.uri(), "archive/sealed", offset -> true);
     }
 
     private static void checkDefaults(Namespace namespace) {

@@ -1,25 +1,36 @@
 package io.daybook.compatibility;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.Janitor;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.record.BatchHeader;
@@ -31,6 +42,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -125,9 +137,52 @@ record Fixture(Path directory, long writtenMillis) {
         return records;
     }
 
+    /** Compacts a stream without a writer, and checks that exactly the {@code surviving} offsets remain, unchanged. */
+    static void checkCompaction(MetadataUri uri, String name, LongPredicate surviving) {
+        try (Cluster cluster = Cluster.open(uri, ClientConfig.DEFAULT).join();
+                LedgerClient ledgers = cluster.openLedgers().join();
+                Namespace namespace = Namespaces.connect(uri.toString()).join();
+                Janitor janitor = Namespaces.lookAfter(NamespaceConfig.DEFAULT, cluster, ledgers)
+                        .join()) {
+            LogStream stream = namespace.open(name).join();
+            List<ReadRecord> expected = readAll(stream).stream()
+                    .filter(record -> surviving.test(record.offset()))
+                    .toList();
+            CommandOutcome enabled =
+                    CommandOutcome.daybook("cluster", "enable", "compaction", "--yes", "--metadata=" + uri);
+            assertThat(enabled.code()).as(enabled.err()).isZero();
+            StreamInfo before = stream.configure(config -> config.withCompaction(CompactionPolicy.ON))
+                    .join();
+
+            // A janitor visits all streams as soon as it starts.
+            janitor.start();
+            Awaiting.value(
+                    "the compaction of " + name,
+                    () -> requireNonNull(stream.describe().join().compaction()),
+                    status -> status.cleanOffset() == before.tail());
+
+            assertThat(readAll(stream)).isNotEmpty().isEqualTo(expected);
+            assertThat(batchHeader(namespace, name, before.head()).sparse())
+                    .as("the oldest segment was rewritten")
+                    .isTrue();
+        }
+    }
+
+    private static List<ReadRecord> readAll(LogStream stream) {
+        long tail = stream.tail().join();
+        List<ReadRecord> records = new ArrayList<>();
+        try (StreamReader reader = stream.openReader(StartPosition.head(), ReaderOptions.skipping(Gap.Reason.REMOVED))
+                .join()) {
+            while (reader.offset() < tail) {
+                records.addAll(reader.next().join().records());
+            }
+        }
+        return records;
+    }
+
     /** Returns the header of the stored batch that contains {@code offset}. */
     static BatchHeader batchHeader(Namespace namespace, String stream, long offset) {
-        ReaderOptions stored = ReaderOptions.DEFAULT.withStored(true);
+        ReaderOptions stored = ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true);
         try (StreamReader reader = namespace
                 .openReader(stream, StartPosition.offset(offset), stored)
                 .join()) {
