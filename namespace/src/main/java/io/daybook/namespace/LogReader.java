@@ -3,6 +3,7 @@ package io.daybook.namespace;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.base.exec.Blocking;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
@@ -46,6 +47,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
 
     private @Nullable ReadRecord peeked;
     private long offset;
+    private boolean skippedOffsets;
     private boolean endOfStream;
     private boolean endReported;
     private volatile boolean closed;
@@ -109,12 +111,14 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
                 if (records.gaps().isEmpty()) {
                     return null;
                 }
+                skippedOffsets = true;
                 offset = reader.offset();
                 onRequestForMore();
             }
         }
         if (peeked == null && buffered.hasNext()) {
             peeked = buffered.next();
+            skippedOffsets |= peeked.offset() > offset;
         }
         if (peeked != null && offset < end && peeked.offset() >= end) {
             // The offsets up to the end have no records.
@@ -151,7 +155,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         }
     }
 
-    /** Returns the offset after the last record that was returned. */
+    /** Returns the offset after the last record that was returned, or after the offsets that were skipped since. */
     public long offset() {
         return offset;
     }
@@ -170,18 +174,19 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     /** Returns an iterator that waits for new records at the tail. */
     @Override
     public Iterator<ReadRecord> iterator() {
-        return new RecordIterator(Long.MAX_VALUE);
+        return new RecordIterator(Long.MAX_VALUE, false);
     }
 
     /**
-     * Finds the current tail of the stream.
+     * Finds the current tail of the stream. If compaction removes records during the iteration because of newer ones beyond that tail,
+     * the iteration includes those, so that no key is missing.
      *
      * @return the records from the reader's position up to that tail; iterating over them advances this reader
      * @throws StreamException if the tail cannot be determined
      */
     public Iterable<ReadRecord> toTail() {
         long tail = Waiting.call(stream::tail);
-        return () -> new RecordIterator(tail);
+        return () -> new RecordIterator(tail, true);
     }
 
     /**
@@ -205,7 +210,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      */
     public InputStream inputStream(long end) {
         return new RecordInputStream(
-                new RecordIterator(end), offset, () -> isAtEnd() ? Math.min(end, reader.offset()) : end);
+                new RecordIterator(end, false), offset, () -> isAtEnd() ? Math.min(end, reader.offset()) : end);
     }
 
     /**
@@ -265,15 +270,27 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     }
 
     private final class RecordIterator implements Iterator<ReadRecord> {
-        private final long end;
+        private long end;
+        private boolean extensible;
 
-        RecordIterator(long end) {
+        RecordIterator(long end, boolean extensible) {
+            this.extensible = extensible;
             this.end = end;
         }
 
         @Override
         public boolean hasNext() {
-            return peek(FOREVER, end) != null;
+            while (peek(FOREVER, end) == null) {
+                CompactionStatus compaction = extensible && skippedOffsets
+                        ? Waiting.call(stream::describe).compaction()
+                        : null;
+                if (compaction == null || compaction.passEnd() <= end) {
+                    extensible = false;
+                    return false;
+                }
+                end = compaction.passEnd();
+            }
+            return true;
         }
 
         @Override

@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
  * @param requested whether a {@linkplain LogStream#requestCompaction request} is pending
  * @param passPercent the estimated progress of the current pass, which is reported only while a request is pending
  * @param failure why the last pass failed, or null if it did not. A new request clears it.
+ * @param passEnd the offset from which no record has caused the removal of an older one. A reader that has reached it has seen every
+ *     key that was written before its position and is not deleted.
  */
 public record CompactionStatus(
         long cleanOffset,
         long uncompactedBytes,
         boolean requested,
         int passPercent,
-        @Nullable String failure) {}
+        @Nullable String failure,
+        long passEnd) {}

@@ -4,6 +4,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -68,6 +69,16 @@ final class EndOption {
             // The tail and a cursor both point behind a record.
             default -> offsetOf(last, stream);
         };
+    }
+
+    /**
+     * Returns where a read ends that has skipped holes on its way to {@code limit}. Without {@code --to}, it includes the newer records
+     * for which compaction may have removed those in the holes, so that no key is missing.
+     */
+    long afterHoles(LogStream stream, long limit) {
+        CompactionStatus compaction =
+                isGiven() ? null : stream.describe().join().compaction();
+        return compaction == null ? limit : Math.max(limit, compaction.passEnd());
     }
 
     private static long offsetOf(StartPosition position, LogStream stream) {

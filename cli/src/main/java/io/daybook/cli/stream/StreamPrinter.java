@@ -35,7 +35,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
     @Mixin
-    private final EndOption to = new EndOption();
+    final EndOption to = new EndOption();
 
     @Option(
             names = "--format",

@@ -84,7 +84,7 @@ final class StreamRead extends StreamPrinter {
             }
             throw unknownTail;
         }
-        printUpTo(stream, start, Math.min(tail, end), true);
+        printUpTo(stream, start, Math.min(tail, end), countMax(), true);
     }
 
     /**
@@ -93,29 +93,37 @@ final class StreamRead extends StreamPrinter {
     private boolean printBeforeFailure(
             LogStream stream, StartPosition start, long end, CompletionException unknownTail) {
         try {
-            return printUpTo(stream, start, end, false);
+            return printUpTo(stream, start, end, countMax(), false);
         } catch (CompletionException unreadable) {
             unknownTail.addSuppressed(unreadable);
             return false;
         }
     }
 
+    private long countMax() {
+        return count == null ? Long.MAX_VALUE : count;
+    }
+
     /** Prints the records before {@code limit}. Returns false if a read timed out and {@code keepWaiting} is false. */
-    private boolean printUpTo(LogStream stream, StartPosition start, long limit, boolean keepWaiting) {
+    private boolean printUpTo(LogStream stream, StartPosition start, long limit, long countMax, boolean keepWaiting) {
         // An operator must be able to save the records of a stream that a restore still holds.
         StartPosition from = start.kind() == StartPosition.Kind.HEAD ? StartPosition.headOf(stream.id()) : start;
         try (StreamReader reader = stream.openReader(from, ACCEPTING_HOLES).join()) {
-            long remaining = count == null ? Long.MAX_VALUE : count;
-            while (remaining > 0 && reader.offset() < limit) {
+            long first = reader.offset();
+            long printed = 0;
+            while (printed < countMax && reader.offset() < limit) {
                 long before = reader.offset();
-                remaining -= printNext(reader, readBefore(reader, limit, remaining), limit)
+                printed += printNext(reader, readBefore(reader, limit, countMax - printed), limit)
                         .records()
                         .size();
                 if (reader.offset() == before && !keepWaiting) {
                     return false;
                 }
             }
-            return true;
+            long end = printed < Math.min(countMax, limit - first) ? to.afterHoles(stream, limit) : limit;
+            return end == limit
+                    || printUpTo(
+                            stream, StartPosition.offsetIn(stream.id(), limit), end, countMax - printed, keepWaiting);
         }
     }
 }

@@ -174,6 +174,11 @@ final class TopicRead extends TopicCommand.Base {
 
     private void print(Partition partition, StreamReader reader) {
         long limit = to.isGiven() ? Math.min(partition.tail(), to.endOffset(partition.stream())) : partition.tail();
+        print(partition, reader, limit);
+    }
+
+    private void print(Partition partition, StreamReader reader, long limit) {
+        long printedWithoutHoles = printed + limit - reader.offset();
         while (printed < count && reader.offset() < limit) {
             for (ReadRecord record :
                     StreamPrinter.readBefore(reader, limit, count - printed).join()) {
@@ -181,6 +186,15 @@ final class TopicRead extends TopicCommand.Base {
                 printed++;
             }
             out.flush();
+        }
+        LogStream stream = partition.stream();
+        long end = printed < Math.min(count, printedWithoutHoles) ? to.afterHoles(stream, limit) : limit;
+        if (end > limit) {
+            try (StreamReader rest = stream.openReader(
+                            StartPosition.offsetIn(stream.id(), limit), StreamPrinter.ACCEPTING_HOLES)
+                    .join()) {
+                print(partition, rest, end);
+            }
         }
     }
 

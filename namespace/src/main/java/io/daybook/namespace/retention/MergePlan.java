@@ -42,10 +42,9 @@ final class MergePlan {
         long spanMillisMax = runMillisMax(stream);
         if (compaction.enabled()) {
             // The result has the age of its last part, which postpones its compaction.
-            spanMillisMax = within(
-                    within(spanMillisMax, compaction.lagMin().toMillis()),
-                    compaction.lagMax().toMillis());
+            spanMillisMax = within(spanMillisMax, compaction.lagMax().toMillis());
         }
+        long lagMin = compaction.enabled() ? compaction.lagMin().toMillis() : 0;
 
         ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
         long bytes = 0;
@@ -59,12 +58,15 @@ final class MergePlan {
                     && segment.bytes() <= smallBytes
                     && segment.startOffset() >= stream.head()
                     && segment.closedMillis() < closedBeforeMillis;
+            long spanMax = segment.appendedByMillis() + lagMin < closedBeforeMillis
+                    ? spanMillisMax
+                    : within(spanMillisMax, lagMin);
             while (!run.isEmpty()
                     && (!eligible
                             || run.size() == SEGMENTS_MAX
                             || bytes + segment.bytes() > bytesMax
                             || (run.size() >= SEGMENTS_MIN && spanMillis(run.getFirst(), segment) > SPAN_MILLIS_MAX)
-                            || spanMillis(run.getFirst(), segment) > spanMillisMax)) {
+                            || spanMillis(run.getFirst(), segment) > spanMax)) {
                 if (run.size() >= SEGMENTS_MIN) {
                     return List.copyOf(run);
                 }

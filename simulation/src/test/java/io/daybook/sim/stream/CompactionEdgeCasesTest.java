@@ -100,7 +100,8 @@ class CompactionEdgeCasesTest {
 
     private void assertCleanAndIdle() {
         StreamInfo settled = info();
-        assertThat(settled.compaction()).isEqualTo(new CompactionStatus(settled.tail(), 0, false, 0, null));
+        assertThat(settled.compaction())
+                .isEqualTo(new CompactionStatus(settled.tail(), 0, false, 0, null, settled.tail()));
         world.sim.runFor(ROUND.multipliedBy(5));
         assertThat(info()).isEqualTo(settled);
     }
@@ -159,7 +160,7 @@ class CompactionEdgeCasesTest {
         StreamInfo waiting = info();
         world.sim.runFor(ROUND.multipliedBy(5));
         assertThat(info()).isEqualTo(waiting);
-        assertThat(waiting.compaction()).isEqualTo(new CompactionStatus(3, 0, false, 0, null));
+        assertThat(waiting.compaction()).isEqualTo(new CompactionStatus(3, 0, false, 0, null, 2));
 
         compact();
         assertThat(offsets()).containsExactly(4L);

@@ -204,6 +204,21 @@ class KeyCompactionTest {
     }
 
     @Test
+    void mergesSmallSegmentsPastTheMinimumLagWhileNoPassIsDue() {
+        create(COMPACTED.withCompaction(CompactionPolicy.ON.withLagMin(ROUND).withDirtyRatio(1)));
+        segment("a");
+        startJanitor();
+        for (int i = 0; i < 40; i++) {
+            world.sim.runFor(ROUND);
+            segment("a");
+        }
+        world.sim.runFor(Duration.ofHours(2));
+
+        assertThat(offsets()).hasSize(41);
+        assertThat(info().segments()).hasSizeLessThan(20);
+    }
+
+    @Test
     void waitsForCursorsIfRetentionDoes() {
         create(COMPACTED.withRetention(Retention.FOREVER.withUnread(DataSize.bytes(0))));
         segment("a", "a");
@@ -301,7 +316,7 @@ class KeyCompactionTest {
         world.await(stream.forceClose(damaged.sequence()));
         compact();
 
-        assertThat(info().compaction()).isEqualTo(new CompactionStatus(5, 0, false, 0, null));
+        assertThat(info().compaction()).isEqualTo(new CompactionStatus(5, 0, false, 0, null, 5));
         StreamReader reader = reader(StartPosition.offset(1));
         assertThat(world.await(reader.next(1, 1, ROUND)).gaps()).containsExactly(new Gap(1, 2, Gap.Reason.REMOVED));
         assertThatThrownBy(() -> world.await(reader.next(1, 1, ROUND))).hasMessageContaining("from offset 2 on");

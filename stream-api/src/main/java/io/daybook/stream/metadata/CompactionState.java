@@ -69,7 +69,8 @@ public final class CompactionState {
                 bytesBetween(stream, clean, Long.MAX_VALUE),
                 enabled && state.getRequestedOffset() > 0,
                 state.getPassPercent(),
-                enabled && state.getFailures() > 0 ? state.getFailure() : null);
+                enabled && state.getFailures() > 0 ? state.getFailure() : null,
+                state.getPassEnd());
     }
 
     /** Requests compaction up to {@code tail}, and ends the backoff after a failure. */
@@ -92,6 +93,7 @@ public final class CompactionState {
         return change(
                 "begin-compaction",
                 state -> state.clearPassPercent()
+                        .setPassEnd(Math.max(state.getPassEnd(), limit))
                         .setPassLimit(state.getPassLimit() > start ? state.getPassLimit() : limit));
     }
 

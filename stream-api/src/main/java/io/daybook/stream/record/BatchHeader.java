@@ -16,12 +16,12 @@ import java.util.List;
  * @param streamId the id of the stream
  * @param seq the sequence number of the segment
  * @param epoch the epoch of the owner that wrote the batch
- * @param baseOffset the offset of the first record; in a control batch, the next offset
- * @param recordCount the number of records; 0 in a control batch
+ * @param baseOffset the first offset that the batch covers; in a control batch, the next offset
+ * @param recordCount the number of records, or of offsets in a sparse batch; 0 in a control batch
  * @param bodyLength the size of the stored body in bytes
  * @param bodyLengthUncompressed the size of the body after decompression
  * @param snapshotEntry the entry id of the latest producer snapshot in this ledger
- * @param timestamp the timestamp of all records, in milliseconds since the epoch
+ * @param timestamp the timestamp of all records, or that of the last offset in a sparse batch, in milliseconds since the epoch
  * @param firstTxid the transaction id of the first record
  * @param lastTxid the transaction id of the last record; in a control batch, that of the preceding record
  * @param fence the application's fence value after this batch

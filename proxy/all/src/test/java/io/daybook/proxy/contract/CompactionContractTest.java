@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.Daybook;
+import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -12,6 +13,7 @@ import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
@@ -21,6 +23,7 @@ import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -46,20 +49,24 @@ class CompactionContractTest extends ClientContract {
                             .toList(),
                     AppendOptions.DEFAULT);
         }
-        Awaiting.until("the records are readable", () -> await(stream.tail()) == 7);
+        compact(stream, 7);
+        return stream;
+    }
+
+    private static void compact(LogStream stream, long tail) {
+        Awaiting.until("the records are readable", () -> await(stream.tail()) == tail);
         await(stream.requestCompaction());
         Awaiting.until(
                 "the pass ends",
                 () -> !Objects.requireNonNull(await(stream.describe()).compaction())
                         .requested());
-        return stream;
     }
 
     @Test
     void readsNewestRecordOfEachKeyFromEveryOffset() {
         LogStream stream = createCompacted(daybook, name);
 
-        assertThat(await(stream.describe()).compaction()).isEqualTo(new CompactionStatus(7, 0, false, 0, null));
+        assertThat(await(stream.describe()).compaction()).isEqualTo(new CompactionStatus(7, 0, false, 0, null, 7));
         for (long from = 0; from < 7; from++) {
             try (StreamReader reader = await(stream.openReader(StartPosition.offset(from), WITH_HOLES))) {
                 for (long offset : new long[] {1, 5, 6}) {
@@ -73,6 +80,22 @@ class CompactionContractTest extends ClientContract {
             }
         }
         assertThat(await(stream.truncate(StartPosition.tail())).head()).isEqualTo(7);
+    }
+
+    @Test
+    void readsBeyondAnEarlierTailOnlyAsFarAsCompactionHasOvertakenIt() {
+        LogStream stream = createCompacted(daybook, name);
+        try (LogReader reader = daybook.openReader(name, StartPosition.head(), WITH_HOLES);
+                LogWriter writer = daybook.openWriter(name)) {
+            Iterable<ReadRecord> records = reader.toTail();
+            writer.append(keyed("b"));
+            compact(stream, 8);
+            writer.append(keyed("d"));
+
+            List<Long> offsets = new ArrayList<>();
+            records.forEach(record -> offsets.add(record.offset()));
+            assertThat(offsets).endsWith(5L, 6L, 7L);
+        }
     }
 
     @Test

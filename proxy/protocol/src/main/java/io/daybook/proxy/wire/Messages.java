@@ -574,7 +574,8 @@ public final class Messages {
                 .setCleanOffset(status.cleanOffset())
                 .setUncompactedBytes(status.uncompactedBytes())
                 .setRequested(status.requested())
-                .setPassPercent(status.passPercent());
+                .setPassPercent(status.passPercent())
+                .setPassEnd(status.passEnd());
         String failure = status.failure();
         if (failure != null) {
             progress.setFailure(failure);
@@ -588,7 +589,8 @@ public final class Messages {
                 progress.getUncompactedBytes(),
                 progress.getRequested(),
                 progress.getPassPercent(),
-                progress.hasFailure() ? progress.getFailure() : null);
+                progress.hasFailure() ? progress.getFailure() : null,
+                progress.getPassEnd());
     }
 
     public static CompactionConfig of(CompactionPolicy policy) {

@@ -55,6 +55,7 @@ final class StreamJson {
         out.writeNumberField("uncompactedBytes", status.uncompactedBytes());
         out.writeBooleanField("requested", status.requested());
         out.writeNumberField("passPercent", status.passPercent());
+        JsonBytes.writeLong(out, "passEnd", status.passEnd());
         if (status.failure() != null) {
             out.writeStringField("failure", status.failure());
         }
