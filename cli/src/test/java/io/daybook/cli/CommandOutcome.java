@@ -30,7 +30,11 @@ public record CommandOutcome(int code, byte[] out, String err) {
     }
 
     public static CommandOutcome daybook(InputStream input, String... words) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        return daybook(input, new ByteArrayOutputStream(), words);
+    }
+
+    /** Runs a command that prints to {@code out}, through which a test can act while the command waits. */
+    public static CommandOutcome daybook(InputStream input, ByteArrayOutputStream out, String... words) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         PrintStream oldOut = System.out;
         PrintStream oldErr = System.err;

@@ -23,6 +23,7 @@ import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.StreamInfo;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Iterator;
@@ -177,12 +178,12 @@ class StreamCompactTest {
         StreamInfo s = daybook.describe("s");
         // The request ends a little after the last pass, which must not look like another pass.
         Iterator<StreamInfo> polls = Stream.of(
-                        new CompactionStatus(0, 80, true, 0, null),
-                        new CompactionStatus(0, 80, true, 50, null),
-                        new CompactionStatus(3, 50, true, 0, null),
-                        new CompactionStatus(6, 20, true, 10, null),
-                        new CompactionStatus(8, 0, true, 0, null),
-                        new CompactionStatus(8, 0, false, 0, null))
+                        new CompactionStatus(0, 80, true, 0, null, 8),
+                        new CompactionStatus(0, 80, true, 50, null, 8),
+                        new CompactionStatus(3, 50, true, 0, null, 8),
+                        new CompactionStatus(6, 20, true, 10, null, 8),
+                        new CompactionStatus(8, 0, true, 0, null, 8),
+                        new CompactionStatus(8, 0, false, 0, null, 8))
                 .map(status ->
                         new StreamInfo(s.name(), s.id(), s.config(), 0, 0, null, false, 0, 8, List.of(), null, status))
                 .iterator();
@@ -201,6 +202,41 @@ class StreamCompactTest {
         assertThat(terminal.toString(UTF_8))
                 .containsSubsequence("pass 1 100%", "pass 2 100%", "pass 3 100%")
                 .doesNotContain("pass 4");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"stream", "topic"})
+    void readsOnIfAPassOvertakesTheCommand(String group) {
+        String name = "overtaken-" + group;
+        feed(INPUT, "stream append " + name + " --create --compact --format json")
+                .assertSucceeded(1);
+        printed("stream compact " + name);
+        ByteArrayOutputStream slowPipe = new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int from, int length) {
+                if (size() == 0) {
+                    feed("{\"key\": \"d\", \"value\": \"new\"}", "stream append " + name + " --format json")
+                            .assertSucceeded(1);
+                    printed("stream compact " + name);
+                }
+                super.write(bytes, from, length);
+            }
+        };
+
+        CommandOutcome read = CommandOutcome.daybook(
+                InputStream.nullInputStream(),
+                slowPipe,
+                group,
+                "read",
+                name,
+                "--metadata",
+                cluster.uri().toString());
+
+        assertThat(read.assertSucceeded(0).lines())
+                .doesNotHaveDuplicates()
+                .last()
+                .asString()
+                .endsWith("new");
     }
 
     @Test

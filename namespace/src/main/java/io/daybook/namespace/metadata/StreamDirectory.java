@@ -283,7 +283,7 @@ public final class StreamDirectory {
 
     /** Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less protection. */
     private Promise<Void> checkTopicLags(StreamMetadata stream, CompactionPolicy next) {
-        if (!next.enabled() || !stream.config().compaction().equals(CompactionPolicy.OFF)) {
+        if (next.equals(CompactionPolicy.OFF) || !stream.config().compaction().equals(CompactionPolicy.OFF)) {
             return loop.completed(null);
         }
         return readLive(TopicMetadata.topicId(stream)).thenAccept(first -> {
@@ -291,7 +291,7 @@ public final class StreamDirectory {
             if (next.lagMin().compareTo(declared.lagMin()) < 0
                     || next.tombstoneRetention().compareTo(declared.tombstoneRetention()) < 0) {
                 throw new StreamException.Invalid(
-                        "the Kafka configs of stream '%s' ask for a minimum compaction lag of %s and a tombstone retention of %s; set at least these when you turn compaction on"
+                        "the Kafka configs of stream '%s' ask for a minimum compaction lag of %s and a tombstone retention of %s; set at least these with its first compaction settings"
                                 .formatted(
                                         stream.name(),
                                         Durations.format(declared.lagMin()),

@@ -479,6 +479,9 @@ final class TopicAdminApisTest {
 
         assertThatThrownBy(() -> DAYBOOK.configure(topic + "/1", stream -> stream.withCompaction(CompactionPolicy.ON)))
                 .hasMessageContaining("minimum compaction lag of 1m");
+        assertThatThrownBy(() -> DAYBOOK.configure(
+                        topic + "/1", stream -> stream.withCompaction(CompactionPolicy.OFF.withDirtyRatio(0.1))))
+                .hasMessageContaining("minimum compaction lag of 1m");
     }
 
     @Test
