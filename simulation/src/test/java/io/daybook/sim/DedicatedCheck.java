@@ -26,6 +26,16 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
                     "sim.stream.GroupLogsTest",
                     "doesNotConfirmAnIsolatedOwnerThatWasReplaced"),
             new DedicatedCheck("BULK_FILE_RECYCLED", "bookie.server.BulkDataTest", "neverRecyclesAdoptedFile"),
+            new DedicatedCheck(
+                    "TELLS_BY_OFFSET", "sim.stream.ProducersTest", "resolvesTheOutcomeOfAppendsWithoutASequenceNumber"),
+            new DedicatedCheck(
+                    "BELIEVES_FOR_EVER",
+                    "sim.stream.OwnerLeaseTest",
+                    "acknowledgesAppendsDuringMetadataOutageUntilLeaseExpires"),
+            new DedicatedCheck(
+                    "DELETES_AT_ONCE",
+                    "sim.stream.TruncationTest",
+                    "hidesTruncatedRecordsAndDeletesLedgersAfterReadGrace"),
             new DedicatedCheck("SHARES_AN_EPOCH", "sim.stream.OwnerSuccessionTest", "rejectsSecondClaimOfAnEpoch"),
             new DedicatedCheck(
                     "TRUNCATES_THE_LAST", "sim.stream.OwnerSuccessionTest", "truncationKeepsTheLastClosedSegment"),

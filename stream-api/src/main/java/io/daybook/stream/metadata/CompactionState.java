@@ -68,7 +68,7 @@ public final class CompactionState {
                 clean,
                 bytesBetween(stream, clean, Long.MAX_VALUE),
                 enabled && state.getRequestedOffset() > 0,
-                state.getPassPercent(),
+                enabled ? state.getPassPercent() : 0,
                 enabled && state.getFailures() > 0 ? state.getFailure() : null,
                 state.getPassEnd());
     }
