@@ -47,6 +47,8 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
 
     private @Nullable ReadRecord peeked;
     private long offset;
+    private long passEnd;
+    // Whether offsets were skipped since passEnd was read.
     private boolean skippedOffsets;
     private boolean endOfStream;
     private boolean endReported;
@@ -269,6 +271,16 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         }
     }
 
+    /** Returns the offset up to which newer records may have caused the holes that this reader has skipped. */
+    private long latestPassEnd() {
+        if (skippedOffsets) {
+            CompactionStatus compaction = Waiting.call(stream::describe).compaction();
+            passEnd = compaction == null ? 0 : compaction.passEnd();
+            skippedOffsets = false;
+        }
+        return passEnd;
+    }
+
     private final class RecordIterator implements Iterator<ReadRecord> {
         private long end;
         private boolean extensible;
@@ -281,14 +293,11 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         @Override
         public boolean hasNext() {
             while (peek(FOREVER, end) == null) {
-                CompactionStatus compaction = extensible && skippedOffsets
-                        ? Waiting.call(stream::describe).compaction()
-                        : null;
-                if (compaction == null || compaction.passEnd() <= end) {
+                if (!extensible || latestPassEnd() <= end) {
                     extensible = false;
                     return false;
                 }
-                end = compaction.passEnd();
+                end = passEnd;
             }
             return true;
         }

@@ -27,7 +27,7 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
                     "doesNotConfirmAnIsolatedOwnerThatWasReplaced"),
             new DedicatedCheck("BULK_FILE_RECYCLED", "bookie.server.BulkDataTest", "neverRecyclesAdoptedFile"),
             new DedicatedCheck(
-                    "TELLS_BY_OFFSET", "sim.stream.ProducersTest", "resolvesTheOutcomeOfAppendsWithoutASequenceNumber"),
+                    "TELLS_BY_OFFSET", "sim.stream.KeyCompactionTest", "stillResolvesTheAppendOfARecentlyFencedWriter"),
             new DedicatedCheck(
                     "BELIEVES_FOR_EVER",
                     "sim.stream.OwnerLeaseTest",

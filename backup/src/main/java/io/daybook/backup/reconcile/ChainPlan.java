@@ -92,7 +92,10 @@ record ChainPlan(
                 chain.truncate(each.startOffset());
             }
         }
-        choice.chosen().forEach(chain::extend);
+        List<FoundSegment> chosen = choice.chosen();
+        for (int index = 0; index < chosen.size(); index++) {
+            chain.extend(chosen.get(index), choice.ownEnd(index));
+        }
         if (!continued) {
             chain.coverKnownOffsets();
         }
@@ -146,7 +149,7 @@ record ChainPlan(
             head = Math.max(head, offset);
         }
 
-        void extend(FoundSegment next) {
+        void extend(FoundSegment next, long ownEnd) {
             knownSeq = Math.max(knownSeq, next.seq());
             if (!next.isPresent() && !next.isFinal()) {
                 if (next.defect() == null) {
@@ -171,14 +174,14 @@ record ChainPlan(
                         next.defect(),
                         "no bookie has segment %d, with the offsets %d to %d"
                                 .formatted(next.seq(), next.startOffset(), next.endOffset() - 1));
-                explain(next.endOffset(), !next.isPresent() || next.depleted(), defect);
+                explain(ownEnd, !next.isPresent() || next.depleted(), defect);
             }
             if (!lost
                     && next.isPresent()
-                    && next.endOffset() > Math.max(head, next.startOffset())
+                    && ownEnd > Math.max(head, next.startOffset())
                     && outdated.contains(next.ledger())) {
                 explain(
-                        next.endOffset(),
+                        ownEnd,
                         mayLinger(next) && !choice.hasDamagedSuccessor(next),
                         "the compacted form of segment %d is missing or damaged, and its older form can bring back deleted keys"
                                 .formatted(next.seq()));

@@ -105,10 +105,25 @@ record SegmentChoice(
         return outdated;
     }
 
-    /** Returns whether newer content for a chosen ledger is damaged, and does not seem to have been deleted. */
+    /** Returns where a chosen ledger ends without the unacknowledged entries whose offsets the next one has. */
+    long ownEnd(int index) {
+        long following = chosen.subList(index + 1, chosen.size()).stream()
+                .filter(each -> each.isPresent() || each.isFinal())
+                .mapToLong(FoundSegment::startOffset)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+        return Math.min(chosen.get(index).endOffset(), following);
+    }
+
+    /**
+     * Returns whether newer content for a chosen ledger may be damaged, and does not seem to have been deleted. Without its start marker,
+     * a ledger may stand for any earlier segment.
+     */
     boolean hasDamagedSuccessor(FoundSegment segment) {
         return superseded.stream()
-                .anyMatch(each -> each.overlaps(segment) && each.defect() != null && !each.depleted());
+                .filter(each -> each.defect() != null && !each.depleted())
+                .anyMatch(each -> each.overlaps(segment)
+                        || (!each.isReplacement() && each.listed() == null && each.seq() > segment.seq()));
     }
 
     private static NavigableMap<Long, FoundSegment> chooseReplacements(

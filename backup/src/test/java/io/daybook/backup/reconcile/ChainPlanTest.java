@@ -296,6 +296,9 @@ class ChainPlanTest {
         assertThat(links(plan(fenced, later)))
                 .as("a truncation has deleted the compacted form")
                 .containsExactly("23:5-9");
+        assertThat(plan(written(10, 1, 1, 0, 5, 7), later).head())
+                .as("unacknowledged entries truncate nothing")
+                .isEqualTo(5);
         assertThat(links(plan(fenced, clean, later))).containsExactly("20:0-5", "23:5-9");
         assertThat(plan(fenced, clean, later).losses()).isEmpty();
         assertThat(plan(fenced, damaged, replacement(21, 2, compact, 2, 2, 5, 9))

@@ -248,6 +248,7 @@ class StreamCompactTest {
     void anImportResumesAfterItsRecordsWereRemoved() {
         assertThat(feed(INPUT, "stream append s --format json --producer p").err())
                 .contains("8 were already stored");
+        assertThat(daybook.describe("s").tail()).isEqualTo(8);
     }
 
     @Test

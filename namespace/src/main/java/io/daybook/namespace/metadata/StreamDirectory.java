@@ -273,12 +273,26 @@ public final class StreamDirectory {
                         if (refusal != null) {
                             throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
                         }
+                        checkSuspendedUnread(found.value(), next);
                         return features.checkCompaction(name.value(), found.value(), next)
                                 .thenCompose(permitted -> checkTopicLags(found.value(), next.compaction()))
                                 .thenCompose(checked -> guard.writeAndRaise(
                                         streams.writeOps(mutation.apply(found.value()), found.version())));
                     }));
         });
+    }
+
+    /** Earlier releases have suspended the protection of unread records together with a topic's retention. */
+    private static void checkSuspendedUnread(StreamMetadata stream, StreamConfig next) {
+        if (next.compaction().enabled()
+                && !stream.config().compaction().enabled()
+                && !next.retention().unread()
+                && !stream.config().retention().unread()
+                && TopicMetadata.requestedConfig(stream).retention().unread()) {
+            throw new StreamException.Invalid(
+                    "the topic of stream '%s' keeps unread records; add --retention-unread when you turn compaction on"
+                            .formatted(stream.name()));
+        }
     }
 
     /** Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less protection. */

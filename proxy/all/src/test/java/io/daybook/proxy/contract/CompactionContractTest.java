@@ -53,7 +53,7 @@ class CompactionContractTest extends ClientContract {
         return stream;
     }
 
-    private static void compact(LogStream stream, long tail) {
+    static void compact(LogStream stream, long tail) {
         Awaiting.until("the records are readable", () -> await(stream.tail()) == tail);
         await(stream.requestCompaction());
         Awaiting.until(

@@ -8,7 +8,9 @@ import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.RequestHeaders;
+import io.daybook.base.exec.Awaiting;
 import io.daybook.namespace.Daybook;
+import io.daybook.namespace.LogWriter;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
@@ -16,11 +18,17 @@ import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.Gap;
 import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.ReadRequest;
+import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.ResolveRequest;
 import io.daybook.proxy.proto.StreamRequest;
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -107,6 +115,39 @@ class CompactionWireTest {
                 .setPosition(Position.newBuilder().setOffset(3))
                 .build();
         assertThat(data.resolve(resolve).getOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void missesNoKeyIfCompactionOvertakesAReadToTheTail() {
+        String name = ClientContract.newName();
+        int keys = 64;
+        // The values exceed what the proxy and the connection buffer.
+        byte[] large = new byte[512 << 10];
+        new SplittableRandom(1).nextBytes(large);
+        try (Daybook client = ClientKind.PROXY.connect()) {
+            client.create(name, StreamConfig.DEFAULT.withCompaction(CompactionPolicy.ON));
+            LogWriter writer = client.openWriter(name);
+            for (byte key = 0; key < keys; key++) {
+                writer.append(LogRecord.of(large).withKey(new byte[] {key}));
+            }
+            Awaiting.until(
+                    "the records are readable", () -> client.describe(name).tail() == keys);
+            Iterator<ReadResponse> session = data.readSession(ReadRequest.newBuilder()
+                    .setStream(name)
+                    .addSkip(Gap.Reason.REMOVED)
+                    .setToTail(true)
+                    .build());
+            List<Record> read = new ArrayList<>(session.next().getRecordsList());
+
+            for (byte key = 0; key < keys; key++) {
+                writer.append(LogRecord.of("new").withKey(new byte[] {key}));
+            }
+            CompactionContractTest.compact(client.open(name), 2L * keys);
+            session.forEachRemaining(response -> read.addAll(response.getRecordsList()));
+
+            assertThat(read.stream().map(Record::getKey).distinct()).hasSize(keys);
+            assertThat(read.get(read.size() - 1).getOffset()).isEqualTo(2L * keys - 1);
+        }
     }
 
     @Test

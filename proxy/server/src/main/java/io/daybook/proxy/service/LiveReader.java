@@ -1,6 +1,8 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
@@ -19,15 +21,20 @@ public final class LiveReader implements AutoCloseable {
     private final StreamReader reader;
     private final int recordsMax;
     private final long bytesMax;
-    private final long until;
+    // Compaction can move the end of a read to the tail, but not beyond this offset.
+    private final long untilMax;
+    private volatile long until;
+    private volatile boolean skippedOffsets;
     private volatile boolean endOfStream;
 
-    LiveReader(LogStream stream, StreamReader reader, int recordsMax, long bytesMax, long until) {
-        this.bytesMax = Math.min(bytesMax, ServiceLimits.LIVE_PAGE_BYTES_MAX);
+    LiveReader(LogStream stream, StreamReader reader, int recordsMax, FollowQuery query, long tail) {
+        this.bytesMax = Math.min(query.bytesMax(), ServiceLimits.LIVE_PAGE_BYTES_MAX);
         this.stream = stream;
         this.reader = reader;
         this.recordsMax = recordsMax;
-        this.until = until;
+        long requested = query.until().orElse(Long.MAX_VALUE);
+        this.until = query.toTail() ? Math.min(tail, requested) : requested;
+        this.untilMax = query.options().skipped().contains(Gap.Reason.REMOVED) ? requested : until;
     }
 
     /** Returns an empty page that carries the current position of this reader. */
@@ -50,17 +57,33 @@ public final class LiveReader implements AutoCloseable {
      * not be called once the reader {@linkplain #isFinished is finished}. To stop waiting, close the reader.
      */
     public CompletableFuture<Page> next() {
-        int limit = (int) Math.min(recordsMax, until - reader.offset());
+        long from = reader.offset();
+        int limit = (int) Math.min(recordsMax, until - from);
         try {
             return reader.next(limit, bytesMax, ServiceLimits.HEARTBEAT_INTERVAL)
-                    .thenApply(records -> {
+                    .thenCompose(records -> {
                         endOfStream = records.endOfStream();
-                        return page(records);
+                        if (records.records().size() < reader.offset() - from) {
+                            skippedOffsets = true;
+                        }
+                        return skippedOffsets && until < untilMax && reader.offset() >= until
+                                ? includeNewerRecords().thenApply(extended -> page(records))
+                                : CompletableFuture.completedFuture(page(records));
                     })
                     .exceptionallyCompose(failure -> CompletableFuture.failedFuture(Dispatcher.normalize(failure)));
         } catch (RejectedExecutionException shuttingDown) {
             return CompletableFuture.failedFuture(Dispatcher.normalize(shuttingDown));
         }
+    }
+
+    /** Extends the read to the records for which compaction may have removed those in the holes, so that no key is missing. */
+    private CompletableFuture<Void> includeNewerRecords() {
+        return stream.describe().thenAccept(info -> {
+            CompactionStatus compaction = info.compaction();
+            long extended = compaction == null ? until : Math.max(until, compaction.passEnd());
+            until = Math.min(untilMax, extended);
+            skippedOffsets = false;
+        });
     }
 
     private Page page(Records records) {

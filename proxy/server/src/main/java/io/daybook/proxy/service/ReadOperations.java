@@ -82,14 +82,9 @@ public final class ReadOperations {
                             .open(view.stream(), query.from(), query.options(), memory)
                             .thenApply(reader -> {
                                 cleanup.add(reader);
-                                return new LiveReader(view.stream(), reader, limit, query.bytesMax(), end(view, query));
+                                return new LiveReader(view.stream(), reader, limit, query, view.tail());
                             }));
         });
-    }
-
-    private static long end(View view, FollowQuery query) {
-        long until = query.until().orElse(Long.MAX_VALUE);
-        return query.toTail() ? Math.min(view.tail(), until) : until;
     }
 
     /**

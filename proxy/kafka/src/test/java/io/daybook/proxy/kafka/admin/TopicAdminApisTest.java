@@ -485,6 +485,20 @@ final class TopicAdminApisTest {
     }
 
     @Test
+    void refusesNativeCompactionThatOverlooksASuspendedProtectionOfUnreadRecords() throws Exception {
+        create(1, Map.of()).get();
+        DAYBOOK.configure(
+                topic,
+                stream -> stream.withRetention(Retention.of(Duration.ofDays(1)).withUnread(DataSize.gibibytes(1))));
+        alter(OpType.SET, "cleanup.policy", "").get();
+        // This is the state that earlier releases have stored.
+        DAYBOOK.configure(topic, stream -> stream.withRetention(Retention.FOREVER));
+
+        assertThatThrownBy(() -> DAYBOOK.configure(topic, stream -> stream.withCompaction(CompactionPolicy.ON)))
+                .hasMessageContaining("--retention-unread");
+    }
+
+    @Test
     void suspendsTheRetentionUnderTheEmptyPolicy() throws Exception {
         create(1, Map.of("retention.ms", "5000", "cleanup.policy", "")).get();
         grow(2, false).get();

@@ -63,6 +63,7 @@ final class CompactedTopicsTest {
         List<Seen> survivors = read(0, 1 << 20).stream()
                 .filter(each -> !each.key().equals("frequent") || each.offset() == RECORDS - 1)
                 .toList();
+        assertThat(survivors).hasSize(41);
 
         daybook.configure(topic, stream -> stream.withCompaction(CompactionPolicy.ON));
         daybook.namespace().open(topic).join().requestCompaction().join();
