@@ -88,7 +88,9 @@ final class CompactionShare {
         }
         outdated = false;
         NamespaceFeatures features = new NamespaceFeatures(store, layout, loop);
-        return features.isEnabled(StreamFeature.COMPACTION)
+        // No further event would correct a stale result, and the streams of a dead worker would then stay without one.
+        return store.getLinearizable(layout.workers(), loop)
+                .thenCompose(synced -> features.isEnabled(StreamFeature.COMPACTION))
                 .thenCompose(enabled ->
                         enabled ? features.workersWith(StreamFeature.COMPACTION) : loop.completed(List.<String>of()))
                 .thenCompose(current -> {

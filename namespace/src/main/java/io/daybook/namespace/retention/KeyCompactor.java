@@ -150,7 +150,10 @@ final class KeyCompactor {
 
     private Promise<Void> visit(StreamId stream) {
         StreamMetadataHandle handle = rewrites.handleInSession(stream);
-        return streams.read(stream, loop)
+        // A stale read of a compacted stream would leave a request waiting until the next change.
+        return (uncompactedBytes.containsKey(stream)
+                        ? streams.readLinearizable(stream, loop)
+                        : streams.read(stream, loop))
                 .thenCompose(
                         found -> withPlan(stream, found == null ? null : found.value(), plan -> apply(handle, plan)))
                 .recover(Exception.class, failure -> onPlanningFailure(stream, failure))

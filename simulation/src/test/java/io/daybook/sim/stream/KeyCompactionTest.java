@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.RewriteLimits;
+import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
@@ -36,7 +39,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Compaction passes of a janitor, as the writers and readers of a direct client see them. */
@@ -228,6 +234,60 @@ class KeyCompactionTest {
 
         world.await(stream.deleteCursor("c"));
         world.sim.runFor(ROUND.multipliedBy(2));
+        assertThat(offsets()).containsExactly(1L);
+    }
+
+    @Test
+    void takesOverTheStreamsOfDeadWorkersDespiteStaleReads() {
+        create(COMPACTED);
+        List<String> others = List.of("w", "x", "y", "z");
+        others.forEach(world::janitorOn);
+        world.sim.runFor(ROUND);
+        String workers = world.layout().workers();
+        // The workers stay as they were read, until a linearizable read.
+        world.janitor(store -> new ForwardingMetaStore(store) {
+            private List<String> listed = List.of();
+            private final Map<String, Promise<@Nullable Node>> nodes = new TreeMap<>();
+
+            @Override
+            public Promise<@Nullable Node> get(String path, Loop loop) {
+                return others.stream().anyMatch(name -> !world.sim.node(name).alive()) && nodes.containsKey(path)
+                        ? nodes.get(path)
+                        : remember(path, super.get(path, loop));
+            }
+
+            private Promise<@Nullable Node> remember(String path, Promise<@Nullable Node> read) {
+                if (path.startsWith(workers)) {
+                    nodes.put(path, read);
+                }
+                return read;
+            }
+
+            @Override
+            public Promise<@Nullable List<String>> children(String path, Loop loop) {
+                if (!path.equals(workers)) {
+                    return super.children(path, loop);
+                }
+                return listed.size() > others.size()
+                        ? loop.completed(listed)
+                        : super.children(path, loop).thenApply(names -> listed = names);
+            }
+
+            @Override
+            public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
+                if (path.equals(workers)) {
+                    listed = List.of();
+                    nodes.clear();
+                }
+                return super.getLinearizable(path, loop);
+            }
+        });
+        world.sim.runFor(ROUND);
+        others.forEach(name -> world.sim.node(name).kill());
+
+        segment("a", "a");
+        world.sim.runFor(ROUND);
+
         assertThat(offsets()).containsExactly(1L);
     }
 
