@@ -169,7 +169,7 @@ record ChainPlan(
             boolean lost = listed != null && listed.state() == State.LOST;
             // Such a segment is left out, and a gap before it has been explained already.
             boolean dispensable = !links.isEmpty() && hasEndedEmpty(next);
-            if (!lost && !dispensable && !next.isIntact() && next.endOffset() > head) {
+            if (!lost && !dispensable && !next.isIntact() && ownEnd > head) {
                 String defect = Objects.requireNonNullElse(
                         next.defect(),
                         "no bookie has segment %d, with the offsets %d to %d"

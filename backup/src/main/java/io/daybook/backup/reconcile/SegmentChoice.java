@@ -120,10 +120,13 @@ record SegmentChoice(
      * a ledger may stand for any earlier segment.
      */
     boolean hasDamagedSuccessor(FoundSegment segment) {
-        return superseded.stream()
-                .filter(each -> each.defect() != null && !each.depleted())
+        return Stream.concat(superseded.stream(), chosen.stream())
+                .filter(each -> !each.equals(segment) && each.defect() != null && !each.depleted())
                 .anyMatch(each -> each.overlaps(segment)
-                        || (!each.isReplacement() && each.listed() == null && each.seq() > segment.seq()));
+                        || (!each.isReplacement()
+                                && each.listed() == null
+                                && each.start().length() == 0
+                                && each.seq() > segment.seq()));
     }
 
     private static NavigableMap<Long, FoundSegment> chooseReplacements(

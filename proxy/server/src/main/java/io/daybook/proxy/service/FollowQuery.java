@@ -11,7 +11,8 @@ import java.util.OptionalLong;
  * @param options which kinds of gaps to skip, and whether to return stored batches
  * @param limit the maximum number of records per page; capped at {@link ServiceLimits#RECORDS_MAX}
  * @param until if present, the reader ends before this offset
- * @param toTail whether the reader stops at the stream's tail as of the time when the reader was opened
+ * @param toTail whether the reader stops at the stream's tail as of the time when the reader was opened, or later if
+ *     compaction overtakes it
  * @param bytesMax a page ends with the record or batch that reaches this size; capped at {@link ServiceLimits#LIVE_PAGE_BYTES_MAX}
  */
 public record FollowQuery(

@@ -6,10 +6,13 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.record.RecordFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 
 /**
  * Follows a stream page by page. Readers near the tail of the same stream share their reads.
@@ -18,6 +21,8 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class LiveReader implements AutoCloseable {
     private final LogStream stream;
+    // After an outage, the cache can be older than the metadata that the reader has used.
+    private final Supplier<CompletableFuture<StreamInfo>> describeUncached;
     private final StreamReader reader;
     private final int recordsMax;
     private final long bytesMax;
@@ -27,9 +32,16 @@ public final class LiveReader implements AutoCloseable {
     private volatile boolean skippedOffsets;
     private volatile boolean endOfStream;
 
-    LiveReader(LogStream stream, StreamReader reader, int recordsMax, FollowQuery query, long tail) {
+    LiveReader(
+            LogStream stream,
+            Supplier<CompletableFuture<StreamInfo>> describeUncached,
+            StreamReader reader,
+            int recordsMax,
+            FollowQuery query,
+            long tail) {
         this.bytesMax = Math.min(query.bytesMax(), ServiceLimits.LIVE_PAGE_BYTES_MAX);
         this.stream = stream;
+        this.describeUncached = describeUncached;
         this.reader = reader;
         this.recordsMax = recordsMax;
         long requested = query.until().orElse(Long.MAX_VALUE);
@@ -63,7 +75,7 @@ public final class LiveReader implements AutoCloseable {
             return reader.next(limit, bytesMax, ServiceLimits.HEARTBEAT_INTERVAL)
                     .thenCompose(records -> {
                         endOfStream = records.endOfStream();
-                        if (records.records().size() < reader.offset() - from) {
+                        if (hasHoles(records, reader.offset() - from)) {
                             skippedOffsets = true;
                         }
                         return skippedOffsets && until < untilMax && reader.offset() >= until
@@ -76,9 +88,15 @@ public final class LiveReader implements AutoCloseable {
         }
     }
 
+    private static boolean hasHoles(Records records, long offsets) {
+        return records.batches().isEmpty()
+                ? records.size() < offsets
+                : !records.gaps().isEmpty() || records.batches().stream().anyMatch(RecordFormat::isSparse);
+    }
+
     /** Extends the read to the records for which compaction may have removed those in the holes, so that no key is missing. */
     private CompletableFuture<Void> includeNewerRecords() {
-        return stream.describe().thenAccept(info -> {
+        return describeUncached.get().thenAccept(info -> {
             CompactionStatus compaction = info.compaction();
             long extended = compaction == null ? until : Math.max(until, compaction.passEnd());
             until = Math.min(untilMax, extended);

@@ -82,7 +82,13 @@ public final class ReadOperations {
                             .open(view.stream(), query.from(), query.options(), memory)
                             .thenApply(reader -> {
                                 cleanup.add(reader);
-                                return new LiveReader(view.stream(), reader, limit, query, view.tail());
+                                return new LiveReader(
+                                        view.stream(),
+                                        () -> describeUncached(view.stream()),
+                                        reader,
+                                        limit,
+                                        query,
+                                        view.tail());
                             }));
         });
     }
@@ -166,6 +172,11 @@ public final class ReadOperations {
             }
             return positionCheck.run(view, from, read);
         }));
+    }
+
+    private CompletableFuture<StreamInfo> describeUncached(LogStream stream) {
+        return serving.namespace().stream(stream.name(), stream.id(), OptionalLong.empty())
+                .describe();
     }
 
     private CompletableFuture<View> view(StreamRef stream) {
