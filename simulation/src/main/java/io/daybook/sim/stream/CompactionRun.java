@@ -78,6 +78,7 @@ final class CompactionRun {
     private @Nullable StreamWriter writer;
     private long acknowledgedEnd;
     private int recordCount;
+    private boolean healed;
     // The number of entries without new records, as replacements have them, until a worker is disturbed.
     private int entriesUntilFault;
 
@@ -167,6 +168,7 @@ final class CompactionRun {
         entriesUntilFault = 0;
         world.ledgers.appendFailurePerMille(0);
         history.repair();
+        healed = true;
         sim.heal();
         finish();
     }
@@ -253,6 +255,9 @@ final class CompactionRun {
     /** Spares the last closed segment, from which a new owner loads the producers. */
     private void damageEntry() {
         ignoreFailure(stream.describe().thenAccept(info -> {
+            if (healed) {
+                return;
+            }
             List<Long> closed = info.segments().stream()
                     .filter(segment -> segment.state().equals("CLOSED"))
                     .map(StreamInfo.Segment::ledger)
