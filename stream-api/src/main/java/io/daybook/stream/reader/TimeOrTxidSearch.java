@@ -15,6 +15,7 @@ import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,24 +100,65 @@ final class TimeOrTxidSearch {
                 return;
             }
             long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
-            binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
-                if (entry == null) {
-                    // No record in this segment matches.
-                    reader.close();
-                    searchSegments(segments.subList(1, segments.size()), segmentEnd);
-                } else if (kind == Kind.EVENT_TIME) {
-                    scanEventTimes(segments, reader, entry, last, segmentEnd);
+            List<SegmentInfo> all = metadata.segments();
+            int previous = all.size() - segments.size() - 1;
+            if (last < 0 || previous < 0 || all.get(previous).ended()) {
+                searchLedger(segments, reader, last, end);
+                return;
+            }
+            // The writer has rolled, and may have appended to the previous segment after it was searched.
+            withHeader(reader, 0, start -> {
+                if (start.baseOffset() <= end) {
+                    searchLedger(segments, reader, last, end);
                 } else {
-                    Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
-                        reader.close();
-                        if (offset == null) {
-                            fail(scanFailure);
-                        } else {
-                            complete(offset);
-                        }
-                    });
+                    reader.close();
+                    searchAgain(all.subList(previous, all.size()), start.baseOffset());
                 }
             });
+        });
+    }
+
+    /** Searches from a segment on whose successor has proved that it ends at {@code end}. */
+    private void searchAgain(List<SegmentInfo> segments, long end) {
+        Futures.whenDone(ledgers.open(segments.get(0).ledger()), loop, (reader, failure) -> {
+            if (reader == null) {
+                fail(failure);
+            } else {
+                findLastAndSearch(segments, reader, Math.max(0, reader.lastAddConfirmed()), end);
+            }
+        });
+    }
+
+    /** The bookies may not know yet that the entries up to {@code end} are confirmed. */
+    private void findLastAndSearch(List<SegmentInfo> segments, LedgerReader reader, long entry, long end) {
+        withHeader(reader, entry, header -> {
+            if (header.endOffset() < end) {
+                findLastAndSearch(segments, reader, entry + 1, end);
+            } else {
+                searchLedger(segments, reader, entry, end);
+            }
+        });
+    }
+
+    /** Searches the first segment up to its entry {@code last}, and then the other segments. Closes {@code reader}. */
+    private void searchLedger(List<SegmentInfo> segments, LedgerReader reader, long last, long end) {
+        binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
+            if (entry == null) {
+                // No record in this segment matches.
+                reader.close();
+                searchSegments(segments.subList(1, segments.size()), segmentEnd);
+            } else if (kind == Kind.EVENT_TIME) {
+                scanEventTimes(segments, reader, entry, last, segmentEnd);
+            } else {
+                Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
+                    reader.close();
+                    if (offset == null) {
+                        fail(scanFailure);
+                    } else {
+                        complete(offset);
+                    }
+                });
+            }
         });
     }
 
@@ -156,7 +198,18 @@ final class TimeOrTxidSearch {
             return;
         }
         long middle = low + (high - low) / 2;
-        Futures.whenDone(reader.readUnconfirmed(middle, middle), loop, (entries, failure) -> {
+        withHeader(reader, middle, header -> {
+            if (precedesMatch(header)) {
+                binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
+            } else {
+                binarySearch(reader, low, middle, entryCount, end, callback);
+            }
+        });
+    }
+
+    /** Reads the header of an entry. A failure closes {@code reader} and ends the search. */
+    private void withHeader(LedgerReader reader, long entry, Consumer<BatchHeader> use) {
+        Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
             if (entries == null) {
                 reader.close();
                 fail(failure);
@@ -170,11 +223,7 @@ final class TimeOrTxidSearch {
                 fail(invalid);
                 return;
             }
-            if (precedesMatch(header)) {
-                binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
-            } else {
-                binarySearch(reader, low, middle, entryCount, end, callback);
-            }
+            use.accept(header);
         });
     }
 
