@@ -1,23 +1,16 @@
 package io.daybook.sim.stream;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
-import io.daybook.namespace.Namespace;
-import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.RewriteLimits;
-import io.daybook.sim.SimNode;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CompactionStatus;
-import io.daybook.stream.Gap;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
@@ -25,57 +18,15 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
-import io.daybook.stream.metadata.StreamFeature;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Histories on which the compaction of other log stores has failed, stalled or lost records. */
-class CompactionEdgeCasesTest {
-    private static final Duration ROUND = Duration.ofMinutes(1);
-    private static final ReaderOptions HOLES = ReaderOptions.skipping(Gap.Reason.REMOVED);
+class CompactionEdgeCasesTest extends KeyedStreamFixture {
     private static final StreamConfig COMPACTED = StreamConfig.DEFAULT.withCompaction(
             CompactionPolicy.ON.withDirtyRatio(0).withTombstoneRetention(Duration.ZERO));
-
-    private final StreamWorld world = new StreamWorld(5);
-    private final Namespace namespace = world.process("a");
-    private LogStream stream;
-
-    private void create(StreamConfig config) {
-        SimNode node = world.sim.node("operator");
-        world.await(new NamespaceFeatures(node.metaStore(), world.layout(), node.loop("tool"))
-                .enable(StreamFeature.supported()));
-        stream = world.await(namespace.create("s", config));
-    }
-
-    /** Returns a value for a key, or a tombstone if the key starts with a minus sign. */
-    private static LogRecord record(String key) {
-        return key.startsWith("-")
-                ? LogRecord.tombstone(key.substring(1).getBytes(UTF_8))
-                : LogRecord.of("").withKey(key.getBytes(UTF_8));
-    }
-
-    private StreamWriter writer() {
-        return world.await(namespace.openWriter("s"));
-    }
-
-    private void segment(String... keys) {
-        StreamWriter writer = writer();
-        for (String key : keys) {
-            world.await(writer.append(record(key)));
-        }
-        world.await(writer.close());
-    }
-
-    private void startJanitor() {
-        world.janitor();
-        world.sim.runFor(ROUND);
-    }
-
-    private StreamInfo info() {
-        return world.await(stream.describe());
-    }
 
     private void compact() {
         world.await(stream.requestCompaction());
