@@ -8,6 +8,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -120,10 +121,12 @@ final class StreamRead extends StreamPrinter {
                     return false;
                 }
             }
-            long end = printed < Math.min(countMax, limit - first) ? to.afterHoles(stream, limit) : limit;
-            return end == limit
+            boolean holes = printed < limit - first || CompactionState.canSkipHoles(start);
+            long next = Math.max(first, limit);
+            long end = holes && printed < countMax ? to.afterHoles(stream, limit) : limit;
+            return end <= next
                     || printUpTo(
-                            stream, StartPosition.offsetIn(stream.id(), limit), end, countMax - printed, keepWaiting);
+                            stream, StartPosition.offsetIn(stream.id(), next), end, countMax - printed, keepWaiting);
         }
     }
 }

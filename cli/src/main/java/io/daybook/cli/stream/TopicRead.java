@@ -10,6 +10,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -39,7 +40,7 @@ import picocli.CommandLine.Parameters;
         })
 final class TopicRead extends TopicCommand.Base {
     /** Opening a reader takes several round trips, so the next ones are opened in advance. */
-    private static final int OPEN_READERS_MAX = 16;
+    static final int OPEN_READERS_MAX = 16;
 
     @Parameters(index = "0", paramLabel = "TOPIC", description = "the topic's name")
     private String name = "";
@@ -174,10 +175,11 @@ final class TopicRead extends TopicCommand.Base {
 
     private void print(Partition partition, StreamReader reader) {
         long limit = to.isGiven() ? Math.min(partition.tail(), to.endOffset(partition.stream())) : partition.tail();
-        print(partition, reader, limit);
+        print(partition, reader, limit, CompactionState.canSkipHoles(start(partition)));
     }
 
-    private void print(Partition partition, StreamReader reader, long limit) {
+    private void print(Partition partition, StreamReader reader, long limit, boolean searched) {
+        long next = Math.max(reader.offset(), limit);
         long printedWithoutHoles = printed + limit - reader.offset();
         while (printed < count && reader.offset() < limit) {
             for (ReadRecord record :
@@ -188,12 +190,13 @@ final class TopicRead extends TopicCommand.Base {
             out.flush();
         }
         LogStream stream = partition.stream();
-        long end = printed < Math.min(count, printedWithoutHoles) ? to.afterHoles(stream, limit) : limit;
-        if (end > limit) {
+        boolean holes = printed < printedWithoutHoles || searched;
+        long end = holes && printed < count ? to.afterHoles(stream, limit) : limit;
+        if (end > next) {
             try (StreamReader rest = stream.openReader(
-                            StartPosition.offsetIn(stream.id(), limit), StreamPrinter.ACCEPTING_HOLES)
+                            StartPosition.offsetIn(stream.id(), next), StreamPrinter.ACCEPTING_HOLES)
                     .join()) {
-                print(partition, rest, end);
+                print(partition, rest, end, false);
             }
         }
     }

@@ -2,6 +2,8 @@ package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
 import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.proto.CompactionRecord;
 import java.util.function.Function;
@@ -28,6 +30,11 @@ public final class CompactionState {
                         || stream.segments().stream()
                                 .anyMatch(segment ->
                                         segment.lineage().compacted() && segment.endOffset() > stream.head()));
+    }
+
+    /** Returns whether the search for {@code start} can skip holes, which the reader then does not report. */
+    public static boolean canSkipHoles(StartPosition start) {
+        return start.kind() == Kind.TIME || start.kind() == Kind.TXID || start.kind() == Kind.EVENT_TIME;
     }
 
     /** Returns the failure of a reader that does not accept holes. */

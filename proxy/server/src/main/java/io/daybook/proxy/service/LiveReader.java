@@ -6,8 +6,10 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.record.RecordFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +49,17 @@ public final class LiveReader implements AutoCloseable {
         long requested = query.until().orElse(Long.MAX_VALUE);
         this.until = query.toTail() ? Math.min(tail, requested) : requested;
         this.untilMax = query.options().skipped().contains(Gap.Reason.REMOVED) ? requested : until;
+    }
+
+    /** Completes with this reader. A search for {@code start} may have skipped holes that are newer than the given tail. */
+    CompletableFuture<LiveReader> afterSeek(StartPosition start) {
+        if (until == untilMax || !CompactionState.canSkipHoles(start)) {
+            return CompletableFuture.completedFuture(this);
+        }
+        return stream.describe()
+                .thenCompose(info -> info.compaction() == null
+                        ? CompletableFuture.completedFuture(this)
+                        : includeNewerRecords().thenApply(extended -> this));
     }
 
     /** Returns an empty page that carries the current position of this reader. */

@@ -80,15 +80,16 @@ public final class ReadOperations {
                     query.from(),
                     view -> serving.tails()
                             .open(view.stream(), query.from(), query.options(), memory)
-                            .thenApply(reader -> {
+                            .thenCompose(reader -> {
                                 cleanup.add(reader);
                                 return new LiveReader(
-                                        view.stream(),
-                                        () -> describeUncached(view.stream()),
-                                        reader,
-                                        limit,
-                                        query,
-                                        view.tail());
+                                                view.stream(),
+                                                () -> describeUncached(view.stream()),
+                                                reader,
+                                                limit,
+                                                query,
+                                                view.tail())
+                                        .afterSeek(query.from());
                             }));
         });
     }
