@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Awaiting;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.Clock;
+import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.CommandOutcome;
+import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
@@ -14,18 +19,32 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.Topics;
 import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.ClosedBy;
+import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.metadata.proto.StreamRecord;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +57,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compaction on the command line. The compacted stream {@code s} has records at the offsets 1, 4, 6 and 7. */
@@ -211,32 +231,118 @@ class StreamCompactTest {
         feed(INPUT, "stream append " + name + " --create --compact --format json")
                 .assertSucceeded(1);
         printed("stream compact " + name);
-        ByteArrayOutputStream slowPipe = new ByteArrayOutputStream() {
-            @Override
-            public synchronized void write(byte[] bytes, int from, int length) {
-                if (size() == 0) {
-                    feed("{\"key\": \"d\", \"value\": \"new\"}", "stream append " + name + " --format json")
-                            .assertSucceeded(1);
-                    printed("stream compact " + name);
-                }
-                super.write(bytes, from, length);
-            }
-        };
 
-        CommandOutcome read = CommandOutcome.daybook(
-                InputStream.nullInputStream(),
-                slowPipe,
-                group,
-                "read",
-                name,
-                "--metadata",
-                cluster.uri().toString());
-
-        assertThat(read.assertSucceeded(0).lines())
+        assertThat(readOvertaken(name, group + " read " + name))
                 .doesNotHaveDuplicates()
                 .last()
                 .asString()
                 .endsWith("new");
+    }
+
+    @Test
+    void readsOnIfAPassRemovesTheRecordsAtTheStartTime() {
+        // The command reads all tails first, and opens the reader of the last partition only after it has printed the
+        // first.
+        int partitions = TopicRead.OPEN_READERS_MAX + 1;
+        String last = Topics.streamName("timed", partitions - 1);
+        daybook.namespace()
+                .topics()
+                .create("timed", partitions, new TopicConfig(StreamConfig.DEFAULT, TopicConfig.Cleanup.COMPACT))
+                .join();
+        append("timed", "first");
+        append(last, "old");
+
+        assertThat(readOvertaken(last, "topic read timed --from 2020-01-01T00:00:00Z"))
+                .last()
+                .asString()
+                .endsWith("new");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"BY_WRITER", "BY_RECOVERY"})
+    void keepsTheRecordsOfAnUncheckedSlowClockFromATruncationByTime(ClosedBy closedBy) {
+        String name = "slow-" + closedBy.getNumber();
+        printed("stream create " + name);
+        appendThreeDaysBehind(name, closedBy);
+        append(name, "old");
+        append(name, "new");
+        printed("stream config " + name + " --compact");
+        printed("stream compact " + name);
+
+        Instant yesterday = Instant.now().minus(Duration.ofDays(1));
+        assertThat(daybook.open(name)
+                        .truncate(StartPosition.time(yesterday))
+                        .join()
+                        .head())
+                .isZero();
+    }
+
+    /** Writes a segment as the releases did that stored the times of their own clock. */
+    @SuppressWarnings("deprecation")
+    private static void appendThreeDaysBehind(String name, ClosedBy closedBy) {
+        Clock slow = new Clock() {
+            @Override
+            public long nanos() {
+                return SystemClock.INSTANCE.nanos();
+            }
+
+            @Override
+            public long millis() {
+                return SystemClock.INSTANCE.millis() - Duration.ofDays(3).toMillis();
+            }
+        };
+        try (Connection connection = Connection.open(cluster.uri().toString(), ClientConfig.DEFAULT);
+                Namespace namespace = Namespaces.open(
+                                NamespaceConfig.DEFAULT,
+                                connection.store(),
+                                connection.ledgers(),
+                                connection.ledgers().loops(),
+                                new SecureEntropy(),
+                                slow)
+                        .join()) {
+            StreamWriter writer = namespace.openWriter(name).join();
+            long millis = writer.append(LogRecord.of("slow")).join().timestamp();
+            writer.close().join();
+            String path = NamespaceLayout.of("/daybook", "default").stream(
+                    daybook.describe(name).id());
+            MetaStore.Node node =
+                    connection.store().getLinearizable(path, connection.loop()).join();
+            StreamRecord.Builder stored = StreamMetadataFormat.parse(node.data()).toBuilder();
+            SegmentDescriptor.Builder first =
+                    stored.getSegmentsBuilder(0).setCreatedMs(millis).setClosedBy(closedBy);
+            if (closedBy == ClosedBy.BY_WRITER) {
+                first.setClosedMs(millis).clearAppendedByMs();
+            }
+            connection
+                    .store()
+                    .cas(path, stored.build().toByteArray(), node.version(), connection.loop())
+                    .join();
+        }
+    }
+
+    private void append(String stream, String value) {
+        feed("{\"key\": \"d\", \"value\": \"%s\"}".formatted(value), "stream append " + stream + " --format json")
+                .assertSucceeded(1);
+    }
+
+    /** Runs a command, and compacts {@code stream} with a new record when the first output arrives. */
+    private List<String> readOvertaken(String stream, String command) {
+        ByteArrayOutputStream slowPipe = new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int from, int length) {
+                if (size() == 0) {
+                    append(stream, "new");
+                    printed("stream compact " + stream);
+                }
+                super.write(bytes, from, length);
+            }
+        };
+        return CommandOutcome.daybook(
+                        InputStream.nullInputStream(),
+                        slowPipe,
+                        (command + " --metadata " + cluster.uri()).split(" ", -1))
+                .assertSucceeded(0)
+                .lines();
     }
 
     @Test

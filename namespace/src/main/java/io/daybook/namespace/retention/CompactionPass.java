@@ -104,6 +104,11 @@ final class CompactionPass {
         if (!isWanted(stream) || !Rewrites.canStart(stream, run.size())) {
             return loop.completed(false);
         }
+        return rewrites.keepingTimes(
+                handle, stream, run, () -> replaceAndContinue(stream, run), dated -> replaceFrom(dated, position));
+    }
+
+    private Promise<Boolean> replaceAndContinue(StreamMetadata stream, List<SegmentInfo> run) {
         long end = run.get(run.size() - 1).endOffset();
         firstTombstone = Lineage.NO_TOMBSTONE;
         removed = 0;

@@ -129,11 +129,13 @@ final class MergePlan {
      * Only a segment's own times can show that its writer had a slow clock, and keep its records from being deleted early; see
      * {@link SegmentTimes}.
      */
-    private static boolean hasTrueTimes(SegmentInfo segment) {
+    static boolean hasTrueTimes(SegmentInfo segment) {
         long tolerance = CheckedClock.TOLERANCE.toMillis();
         return segment.appendedByMillis() != 0
                 && segment.appendedByMillis() <= segment.closedMillis() + tolerance
-                && (!hasOwnRecords(segment) || segment.createdMillis() <= segment.maxTimestamp() + tolerance);
+                && (!hasOwnRecords(segment)
+                        || Math.max(segment.createdMillis(), segment.lineage().ledgerCreatedMillis())
+                                <= segment.maxTimestamp() + tolerance);
     }
 
     /** Returns whether a segment has records, and the creation time of the writer that appended them. */

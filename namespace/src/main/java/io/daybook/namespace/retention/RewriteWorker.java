@@ -256,11 +256,8 @@ final class RewriteWorker implements AutoCloseable {
         if (run.isEmpty() || !isOpen() || !Rewrites.canStart(stream, run.size())) {
             return loop.completed(null);
         }
-        return new SegmentTimes(clock, loop).recoveredFromSlowClock(stream, run).thenCompose(slow -> {
-            // A truncation by time would trust their timestamps after a merge.
-            slow.forEach(this::postpone);
-            return slow.isEmpty() ? mergeAndContinue(handle, stream, run) : mergeRuns(handle, stream);
-        });
+        return rewrites.keepingTimes(
+                handle, stream, run, () -> mergeAndContinue(handle, stream, run), dated -> mergeRuns(handle, dated));
     }
 
     private Promise<Void> mergeAndContinue(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {

@@ -26,8 +26,10 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the merges and compaction passes of one worker share: its id in the rewrite slots of streams, and its rate limit.
@@ -150,6 +152,20 @@ final class Rewrites {
                                     failure -> cancel(stream.id()).thenCompose(cancelled -> loop.failed(failure)));
                 },
                 loop);
+    }
+
+    /** Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change the run. */
+    <T extends @Nullable Object> Promise<T> keepingTimes(
+            StreamMetadataHandle handle,
+            StreamMetadata stream,
+            List<SegmentInfo> run,
+            Supplier<Promise<T>> replace,
+            Function<StreamMetadata, Promise<T>> replan) {
+        return new SegmentTimes(clock, loop)
+                .beforeReplacing(stream, run)
+                .thenCompose(dating -> dating.done(stream)
+                        ? replace.get()
+                        : change(handle, dating).thenCompose(replan));
     }
 
     boolean holdsSlot(StreamMetadata stream) {

@@ -5,11 +5,12 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -105,6 +106,7 @@ final class SegmentTimes {
                                         : ledgerCreatedMillis(segment))
                                 .thenAccept(created -> {
                                     if (isAfter(segment.createdMillis(), beforeMillis)
+                                            || isAfter(segment.lineage().ledgerCreatedMillis(), beforeMillis)
                                             || (created != null && isAfter(created, beforeMillis))) {
                                         limit.accumulateAndGet(segment.startOffset(), Math::min);
                                     }
@@ -113,28 +115,29 @@ final class SegmentTimes {
     }
 
     /**
-     * Returns the recovered segments whose writer had a slow clock. Their close time comes from another clock, so only the age of
-     * their own ledger shows it.
+     * Returns the change that must precede the replacement of {@code segments}. It stores the creation times of the ledgers that show a
+     * writer's slow clock, because a truncation by time would otherwise trust that writer's timestamps.
      */
-    Promise<List<SegmentInfo>> recoveredFromSlowClock(StreamMetadata stream, List<SegmentInfo> segments) {
-        List<SegmentInfo> slow = new ArrayList<>();
-        // A restore creates the nodes of all ledgers again.
-        List<SegmentInfo> recovered = RestoreMutations.backupEnd(stream).isPresent()
+    Promise<Mutation> beforeReplacing(StreamMetadata stream, List<SegmentInfo> segments) {
+        Map<Long, Long> times = new TreeMap<>();
+        // A restore creates the nodes of all ledgers again. The close time of a recovered segment comes from another
+        // clock.
+        List<SegmentInfo> suspect = RestoreMutations.backupEnd(stream).isPresent()
                 ? List.of()
                 : segments.stream()
-                        .filter(SegmentInfo::closedByRecovery)
+                        .filter(segment -> segment.closedByRecovery() || !MergePlan.hasTrueTimes(segment))
                         .filter(MergePlan::hasOwnRecords)
                         .toList();
         return Async.forEach(
                         loop,
-                        recovered,
+                        suspect,
                         PARALLELISM,
                         segment -> ledgerCreatedMillis(segment).thenAccept(created -> {
-                            if (created != null && isAfter(created, segment.maxTimestamp())) {
-                                slow.add(segment);
+                            if (created != null && isAfter(created, segment.createdMillis())) {
+                                times.put(segment.seq(), created);
                             }
                         }))
-                .thenApply(done -> slow);
+                .thenApply(done -> UpkeepMutations.setLedgerTimes(times));
     }
 
     /** The ledger of a replacement is newer than its records, so its time says nothing about them. */

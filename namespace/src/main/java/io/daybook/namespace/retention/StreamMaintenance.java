@@ -232,7 +232,13 @@ final class StreamMaintenance {
         if (indivisible.getIfPresent(oversized) != null || !canTrim(stream, oversized.segment())) {
             return loop.completed(stream);
         }
-        return restore.unlessRestoring(stream, () -> keepNewest(handle, stream, oversized), loop);
+        return times.beforeReplacing(stream, List.of(oversized.segment())).thenCompose(dating -> {
+            if (dating.done(stream)) {
+                return restore.unlessRestoring(stream, () -> keepNewest(handle, stream, oversized), loop);
+            }
+            schedule.visitSoon(stream.id());
+            return change(handle, stream, dating);
+        });
     }
 
     private Promise<StreamMetadata> keepNewest(

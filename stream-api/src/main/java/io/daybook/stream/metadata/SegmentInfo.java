@@ -156,7 +156,7 @@ public record SegmentInfo(
                 appendedByMillis,
                 content.controlBytes(),
                 content.maxEventTime(),
-                copyLineage);
+                copyLineage.withLedgerCreatedMillis(lineage.ledgerCreatedMillis()));
     }
 
     /** Returns this ended segment with another end offset. A reader reports the offsets beyond its ledger as lost. */
@@ -183,6 +183,14 @@ public record SegmentInfo(
     }
 
     SegmentInfo appendedBy(long millis) {
+        return with(millis, lineage);
+    }
+
+    SegmentInfo ledgerCreatedAt(long millis) {
+        return with(appendedByMillis, lineage.withLedgerCreatedMillis(millis));
+    }
+
+    private SegmentInfo with(long nextAppendedByMillis, Lineage nextLineage) {
         return new SegmentInfo(
                 seq,
                 ledger,
@@ -198,10 +206,10 @@ public record SegmentInfo(
                 createdMillis,
                 closedMillis,
                 closedByRecovery,
-                millis,
+                nextAppendedByMillis,
                 controlBytes,
                 maxEventTime,
-                lineage);
+                nextLineage);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */

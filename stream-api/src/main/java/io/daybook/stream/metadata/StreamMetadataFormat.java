@@ -303,7 +303,8 @@ public final class StreamMetadataFormat {
                         descriptor.getFirstSeq(),
                         descriptor.getFirstEpoch(),
                         descriptor.getCompacted(),
-                        descriptor.hasFirstTombstone() ? descriptor.getFirstTombstone() : Lineage.NO_TOMBSTONE));
+                        descriptor.hasFirstTombstone() ? descriptor.getFirstTombstone() : Lineage.NO_TOMBSTONE,
+                        descriptor.getLedgerCreatedMs()));
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
@@ -331,6 +332,7 @@ public final class StreamMetadataFormat {
                 .setFirstSeq(segment.lineage().firstSeq())
                 .setFirstEpoch(segment.lineage().firstEpoch())
                 .setCompacted(segment.lineage().compacted())
+                .setLedgerCreatedMs(segment.lineage().ledgerCreatedMillis())
                 .clearFirstTombstone();
         if (segment.lineage().firstTombstone() != Lineage.NO_TOMBSTONE) {
             builder.setFirstTombstone(segment.lineage().firstTombstone());

@@ -12,6 +12,7 @@ import io.daybook.stream.record.TailState;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -120,9 +121,18 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Sets {@link SegmentInfo#appendedByMillis} of the ended segments whose numbers are the keys of {@code times}. */
     public static Mutation setAppendTimes(Map<Long, Long> times) {
+        return setTimes(times, SegmentInfo::appendedBy);
+    }
+
+    /** Sets {@link Lineage#ledgerCreatedMillis} of the segments whose numbers are the keys of {@code times}. */
+    public static Mutation setLedgerTimes(Map<Long, Long> times) {
+        return setTimes(times, SegmentInfo::ledgerCreatedAt);
+    }
+
+    private static Mutation setTimes(Map<Long, Long> times, BiFunction<SegmentInfo, Long, SegmentInfo> set) {
         UnaryOperator<StreamMetadata> change = current -> current.with(next -> next.segments.replaceAll(segment -> {
             Long millis = times.get(segment.seq());
-            return millis == null ? segment : segment.appendedBy(millis);
+            return millis == null ? segment : set.apply(segment, millis);
         }));
         return new MaintenanceMutation(
                 "date-segments", current -> change.apply(current).segments().equals(current.segments()), change);
