@@ -53,6 +53,8 @@ final class RestoredSegments {
                                 ? end.length()
                                 : found.start().length(),
                 state.maxEventTime(),
-                found == null ? Lineage.ORIGINAL : found.lineage());
+                (found == null ? Lineage.ORIGINAL : found.lineage())
+                        .withLedgerCreatedMillis(
+                                before == null ? 0 : before.lineage().ledgerCreatedMillis()));
     }
 }

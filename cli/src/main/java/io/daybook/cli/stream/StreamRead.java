@@ -85,7 +85,18 @@ final class StreamRead extends StreamPrinter {
             }
             throw unknownTail;
         }
-        printUpTo(stream, start, Math.min(tail, end), countMax(), true);
+        printUpTo(stream, countedFrom(tail, start, stream), Math.min(tail, end), countMax(), true);
+    }
+
+    /** A reader would count the last records from a newer tail than the one at which the command stops. */
+    private static StartPosition countedFrom(long tail, StartPosition start, LogStream stream) {
+        if (start.kind() != StartPosition.Kind.LAST) {
+            return start;
+        }
+        long offset = tail - start.value();
+        return offset > stream.describe().join().head()
+                ? StartPosition.offsetIn(stream.id(), offset)
+                : StartPosition.head();
     }
 
     /**

@@ -105,7 +105,12 @@ final class CompactionPass {
             return loop.completed(false);
         }
         return rewrites.keepingTimes(
-                handle, stream, run, () -> replaceAndContinue(stream, run), dated -> replaceFrom(dated, position));
+                handle,
+                stream,
+                run,
+                () -> replaceAndContinue(stream, run),
+                dated -> replaceFrom(dated, position),
+                false);
     }
 
     private Promise<Boolean> replaceAndContinue(StreamMetadata stream, List<SegmentInfo> run) {

@@ -134,8 +134,8 @@ final class MergePlan {
         return segment.appendedByMillis() != 0
                 && segment.appendedByMillis() <= segment.closedMillis() + tolerance
                 && (!hasOwnRecords(segment)
-                        || Math.max(segment.createdMillis(), segment.lineage().ledgerCreatedMillis())
-                                <= segment.maxTimestamp() + tolerance);
+                        || (segment.lineage().ledgerCreatedMillis() == 0
+                                && segment.createdMillis() <= segment.maxTimestamp() + tolerance));
     }
 
     /** Returns whether a segment has records, and the creation time of the writer that appended them. */

@@ -257,7 +257,12 @@ final class RewriteWorker implements AutoCloseable {
             return loop.completed(null);
         }
         return rewrites.keepingTimes(
-                handle, stream, run, () -> mergeAndContinue(handle, stream, run), dated -> mergeRuns(handle, dated));
+                handle,
+                stream,
+                run,
+                () -> mergeAndContinue(handle, stream, run),
+                dated -> mergeRuns(handle, dated),
+                null);
     }
 
     private Promise<Void> mergeAndContinue(StreamMetadataHandle handle, StreamMetadata stream, List<SegmentInfo> run) {

@@ -154,18 +154,22 @@ final class Rewrites {
                 loop);
     }
 
-    /** Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change the run. */
+    /** Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change the run. Completes with {@code duringRestore} if it may not. */
     <T extends @Nullable Object> Promise<T> keepingTimes(
             StreamMetadataHandle handle,
             StreamMetadata stream,
             List<SegmentInfo> run,
             Supplier<Promise<T>> replace,
-            Function<StreamMetadata, Promise<T>> replan) {
+            Function<StreamMetadata, Promise<T>> replan,
+            @Nullable T duringRestore) {
         return new SegmentTimes(clock, loop)
                 .beforeReplacing(stream, run)
                 .thenCompose(dating -> dating.done(stream)
                         ? replace.get()
-                        : change(handle, dating).thenCompose(replan));
+                        : restore.isRestoring(loop)
+                                .thenCompose(restoring -> restoring
+                                        ? loop.<T>completed(duringRestore)
+                                        : change(handle, dating).thenCompose(replan)));
     }
 
     boolean holdsSlot(StreamMetadata stream) {

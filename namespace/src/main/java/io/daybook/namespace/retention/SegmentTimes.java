@@ -133,7 +133,8 @@ final class SegmentTimes {
                         suspect,
                         PARALLELISM,
                         segment -> ledgerCreatedMillis(segment).thenAccept(created -> {
-                            if (created != null && isAfter(created, segment.createdMillis())) {
+                            if (created != null
+                                    && isAfter(created, Math.min(segment.createdMillis(), segment.maxTimestamp()))) {
                                 times.put(segment.seq(), created);
                             }
                         }))

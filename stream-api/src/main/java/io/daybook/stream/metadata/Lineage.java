@@ -41,7 +41,7 @@ public record Lineage(
         return new Lineage(version, firstSeq, firstEpoch, compacted, offset, ledgerCreatedMillis);
     }
 
-    Lineage withLedgerCreatedMillis(long millis) {
+    public Lineage withLedgerCreatedMillis(long millis) {
         return new Lineage(version, firstSeq, firstEpoch, compacted, firstTombstone, millis);
     }
 

@@ -56,10 +56,7 @@ public final class LiveReader implements AutoCloseable {
         if (until == untilMax || !CompactionState.canSkipHoles(start)) {
             return CompletableFuture.completedFuture(this);
         }
-        return stream.describe()
-                .thenCompose(info -> info.compaction() == null
-                        ? CompletableFuture.completedFuture(this)
-                        : includeNewerRecords().thenApply(extended -> this));
+        return includeNewerRecords().thenApply(extended -> this);
     }
 
     /** Returns an empty page that carries the current position of this reader. */
