@@ -3,8 +3,11 @@ package io.daybook.base.exec;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -32,6 +35,19 @@ public final class Threads {
     /** Returns a pool that has one daemon thread per running task. The caller must limit the number of tasks. */
     public static ExecutorService cachedPool(String prefix, FailureHandler failures) {
         return Executors.newCachedThreadPool(blockingFactory(prefix, failures));
+    }
+
+    /** Returns a pool of up to {@code threadsMax} daemon threads, which exit when idle. The caller must limit its queue. */
+    public static ThreadPoolExecutor elasticPool(String prefix, int threadsMax) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threadsMax,
+                threadsMax,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(),
+                blockingFactory(prefix, FailureHandler.logging()));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     private static ThreadFactory blockingFactory(String prefix, FailureHandler failures) {
