@@ -6,7 +6,6 @@ import io.daybook.base.objects.ObjectArguments;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.seam.ObjectStoreException.Kind;
-import io.daybook.proxy.service.Page;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;

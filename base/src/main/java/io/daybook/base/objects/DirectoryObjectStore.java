@@ -7,7 +7,6 @@ import io.daybook.base.exec.Threads;
 import io.daybook.base.objects.ObjectRequests.Pending;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreException.Kind;
-import io.daybook.proxy.service.Page;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
