@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     {@linkplain RecordHeader#withoutValue null header values}; cannot be changed after creation
  * @param properties the application's own metadata, sorted by key; see {@link #withProperties}
  * @param compaction whether and when older records of the same key are removed
+ * @param archive whether closed segments are copied to the archive, and when they leave the bookies
  */
 public record StreamConfig(
         Replication replication,
@@ -49,7 +50,8 @@ public record StreamConfig(
         boolean fenceRequired,
         boolean eventTimes,
         Map<String, String> properties,
-        CompactionPolicy compaction) {
+        CompactionPolicy compaction,
+        ArchivePolicy archive) {
     /**
      * The default configuration: three copies of which two must acknowledge, CRC32C, LZ4, segments of 1 GiB or 4 hours,
      * records of up to 1 MiB, batches of up to 4 MiB, and no retention limit.
@@ -68,7 +70,8 @@ public record StreamConfig(
             false,
             false,
             Map.of(),
-            CompactionPolicy.OFF);
+            CompactionPolicy.OFF,
+            ArchivePolicy.OFF);
 
     // The same limit as for ledgers.
     private static final int ENSEMBLE_MAX = 64;
@@ -90,6 +93,7 @@ public record StreamConfig(
         Objects.requireNonNull(codec, "the codec must not be null; use Codec.NONE for no compression");
         Objects.requireNonNull(retention, "the retention must not be null; use Retention.FOREVER for no limit");
         Objects.requireNonNull(compaction, "the compaction must not be null; use CompactionPolicy.OFF for none");
+        Objects.requireNonNull(archive, "the archive policy must not be null; use ArchivePolicy.OFF for none");
         Objects.requireNonNull(txidMode, "the txid mode must not be null");
         Check.argument(
                 replication.ensemble() <= ENSEMBLE_MAX,
@@ -179,7 +183,8 @@ public record StreamConfig(
                 fenceRequired,
                 false,
                 Map.of(),
-                CompactionPolicy.OFF);
+                CompactionPolicy.OFF,
+                ArchivePolicy.OFF);
     }
 
     /**
@@ -308,6 +313,16 @@ public record StreamConfig(
     }
 
     /**
+     * Sets archiving. Releases of Daybook without this setting cannot open a stream for which it has ever been on.
+     *
+     * @param next the settings, such as {@link ArchivePolicy#ON}
+     * @return a copy of this configuration with that value
+     */
+    public StreamConfig withArchive(ArchivePolicy next) {
+        return toBuilder().archive(next).build();
+    }
+
+    /**
      * Sets whether every append must have a {@linkplain AppendOptions#withFence fencing token}.
      *
      * @param next true to reject appends without a token
@@ -377,6 +392,7 @@ public record StreamConfig(
         private DataSize batchSizeMax;
         private Retention retention;
         private CompactionPolicy compaction;
+        private ArchivePolicy archive;
         private boolean fenceRequired;
         private boolean eventTimes;
         private Map<String, String> properties;
@@ -393,6 +409,7 @@ public record StreamConfig(
             batchSizeMax = from.batchSizeMax;
             retention = from.retention;
             compaction = from.compaction;
+            archive = from.archive;
             fenceRequired = from.fenceRequired;
             eventTimes = from.eventTimes;
             properties = from.properties;
@@ -520,6 +537,17 @@ public record StreamConfig(
         }
 
         /**
+         * Sets archiving.
+         *
+         * @param archive see {@link StreamConfig#withArchive}
+         * @return this builder
+         */
+        public Builder archive(ArchivePolicy archive) {
+            this.archive = archive;
+            return this;
+        }
+
+        /**
          * Sets whether every append must have a fencing token.
          *
          * @param fenceRequired true to reject appends without a token
@@ -573,7 +601,8 @@ public record StreamConfig(
                     fenceRequired,
                     eventTimes,
                     properties,
-                    compaction);
+                    compaction,
+                    archive);
         }
     }
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param segments the segments, oldest first
  * @param topic the place of the stream in a Kafka topic with several partitions, or null if it belongs to none
  * @param compaction how far the stream is compacted, or null if it has no holes and compaction is off
+ * @param archive how much of the stream is in the archive, or null if archiving has never been on
  */
 public record StreamInfo(
         String name,
@@ -31,10 +32,28 @@ public record StreamInfo(
         long tail,
         List<Segment> segments,
         @Nullable TopicPartition topic,
-        @Nullable CompactionStatus compaction) {
+        @Nullable CompactionStatus compaction,
+        @Nullable ArchiveStatus archive) {
 
     public StreamInfo {
         segments = List.copyOf(segments);
+    }
+
+    /** Describes a stream that is not archived. The parameters are the record's components. */
+    public StreamInfo(
+            String name,
+            StreamId id,
+            StreamConfig config,
+            long createdMillis,
+            long epoch,
+            @Nullable StreamOwner owner,
+            boolean sealed,
+            long head,
+            long tail,
+            List<Segment> segments,
+            @Nullable TopicPartition topic,
+            @Nullable CompactionStatus compaction) {
+        this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, topic, compaction, null);
     }
 
     /** Describes a stream that is not compacted. The parameters are the record's components. */
@@ -87,7 +106,7 @@ public record StreamInfo(
      * A segment of a stream: the range of records that is stored in one ledger.
      *
      * @param sequence the number of the segment within its stream
-     * @param ledger the id of the ledger
+     * @param ledger the id of the ledger; −1 if the segment is only in the archive
      * @param state {@code NEXT} (created, but not yet written), {@code OPEN}, {@code CLOSED} or {@code LOST}
      * @param startOffset the offset of the first record; −1 in state {@code NEXT}
      * @param endOffset the offset after the last record; −1 until the segment is closed

@@ -34,6 +34,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -561,7 +562,7 @@ record NamedStream(
         for (SegmentInfo segment : metadata.segments()) {
             segments.add(new StreamInfo.Segment(
                     segment.seq(),
-                    segment.ledger().value(),
+                    segment.evicted() ? -1 : segment.ledger().value(),
                     segment.state().name(),
                     segment.startOffset(),
                     segment.endOffset(),
@@ -579,7 +580,8 @@ record NamedStream(
                 tail.offset(),
                 segments,
                 TopicMetadata.describe(metadata),
-                CompactionState.describe(metadata));
+                CompactionState.describe(metadata),
+                ArchiveState.describe(metadata));
     }
 
     private TxidQuery txidQuery() {

@@ -1,8 +1,10 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.time.Duration;
@@ -20,6 +22,7 @@ import java.util.Objects;
  * @param recordSegmentsMax how many segments the metadata node of a stream lists before the older half moves to a
  *     separate node, called a page; at least 4
  * @param adminAddress the {@code host:port} of this process's admin HTTP server, or the empty string if it has none
+ * @param archive the settings of the section {@code client.archive}; not for applications
  */
 public record NamespaceConfig(
         String streamRoot,
@@ -29,7 +32,8 @@ public record NamespaceConfig(
         ReaderConfig reader,
         Duration openTimeout,
         int recordSegmentsMax,
-        String adminAddress) {
+        String adminAddress,
+        @Internal ArchiveConfig archive) {
 
     /** The default configuration, which selects the namespace at {@code /daybook/default}. */
     public static final NamespaceConfig DEFAULT = new NamespaceConfig(
@@ -40,9 +44,17 @@ public record NamespaceConfig(
             ReaderConfig.DEFAULT,
             Duration.ofSeconds(30),
             StreamNodes.SEGMENTS_MAX,
-            "");
+            "",
+            ArchiveConfig.DEFAULT);
 
+    /**
+     * The canonical constructor changes when a setting is added. Use {@link #builder}.
+     *
+     * @hidden
+     */
+    @Internal
     public NamespaceConfig {
+        Objects.requireNonNull(archive, "archive must not be null");
         Objects.requireNonNull(streamRoot, "streamRoot must not be null; use a path such as /daybook");
         Objects.requireNonNull(namespace, "namespace must not be null");
         Objects.requireNonNull(address, "address must not be null");
@@ -51,6 +63,33 @@ public record NamespaceConfig(
         Objects.requireNonNull(adminAddress, "adminAddress must not be null; use the empty string for none");
         Objects.requireNonNull(openTimeout, "openTimeout must not be null");
         Check.argument(recordSegmentsMax >= 4, "recordSegmentsMax must be at least 4, but is %s", recordSegmentsMax);
+    }
+
+    /**
+     * Creates a configuration with the default settings for the archive.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public NamespaceConfig(
+            String streamRoot,
+            String namespace,
+            String address,
+            WriterConfig writer,
+            ReaderConfig reader,
+            Duration openTimeout,
+            int recordSegmentsMax,
+            String adminAddress) {
+        this(
+                streamRoot,
+                namespace,
+                address,
+                writer,
+                reader,
+                openTimeout,
+                recordSegmentsMax,
+                adminAddress,
+                ArchiveConfig.DEFAULT);
     }
 
     /**
@@ -127,6 +166,18 @@ public record NamespaceConfig(
         return toBuilder().adminAddress(next).build();
     }
 
+    /**
+     * Returns a copy with other settings for the archive.
+     *
+     * @hidden
+     */
+    @Internal
+    public NamespaceConfig withArchive(ArchiveConfig next) {
+        Builder builder = toBuilder();
+        builder.archive = next;
+        return builder.build();
+    }
+
     /** Returns a builder that starts from {@link #DEFAULT}. */
     public static Builder builder() {
         return DEFAULT.toBuilder();
@@ -147,6 +198,7 @@ public record NamespaceConfig(
         private Duration openTimeout;
         private int recordSegmentsMax;
         private String adminAddress;
+        private ArchiveConfig archive;
 
         private Builder(NamespaceConfig from) {
             streamRoot = from.streamRoot;
@@ -157,6 +209,7 @@ public record NamespaceConfig(
             openTimeout = from.openTimeout;
             recordSegmentsMax = from.recordSegmentsMax;
             adminAddress = from.adminAddress;
+            archive = from.archive;
         }
 
         /** Sets the path in the metadata store below which namespaces are stored. */
@@ -221,7 +274,15 @@ public record NamespaceConfig(
          */
         public NamespaceConfig build() {
             return new NamespaceConfig(
-                    streamRoot, namespace, address, writer, reader, openTimeout, recordSegmentsMax, adminAddress);
+                    streamRoot,
+                    namespace,
+                    address,
+                    writer,
+                    reader,
+                    openTimeout,
+                    recordSegmentsMax,
+                    adminAddress,
+                    archive);
         }
     }
 }

@@ -36,6 +36,7 @@ import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.archive.Archive;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.writer.StreamWriters;
 import io.netty.buffer.ByteBufAllocator;
@@ -196,7 +197,15 @@ public final class Namespaces {
             NamespaceConfig config, NamespaceLayout layout, MetaStore store, LedgerClient ledgers, Loop loop) {
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
         return new Janitor(
-                store, layout, streamNodes, ledgers, JanitorConfig.of(config.writer()), config.address(), loop);
+                store,
+                layout,
+                streamNodes,
+                ledgers,
+                JanitorConfig.of(config.writer()),
+                config.archive(),
+                config.address(),
+                new SecureEntropy(),
+                loop);
     }
 
     /**
@@ -309,7 +318,9 @@ public final class Namespaces {
             ByteBufAllocator allocator,
             List<Runnable> closeAfter) {
         Loop loop = loops.of(0);
-        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
+        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax())
+                .withArchive(config.archive(), ledgers.metrics(), loop);
+        Archive archive = Objects.requireNonNull(streamNodes.archive());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
         List<StreamDirectory> directories = loops.all().stream()
                 .map(each -> new StreamDirectory(store, layout, streamNodes, ledgers, entropy, each))
@@ -338,7 +349,10 @@ public final class Namespaces {
                 readers,
                 ledgers,
                 loops);
-        StoredNamespace namespace = new StoredNamespace(components, closeAfter);
+        StoredNamespace namespace = new StoredNamespace(
+                components,
+                Stream.concat(Stream.<Runnable>of(archive::close), closeAfter.stream())
+                        .toList());
         return instances.register(config.openTimeout()).thenApply(registered -> namespace);
     }
 }

@@ -5,6 +5,7 @@ import io.daybook.base.config.ConfigTree;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.NamespaceProvider;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,8 +30,9 @@ public final class ZooKeeperProvider implements NamespaceProvider {
                 .writer(WriterConfig.from(client.section("stream")));
         apply(client, "namespace", NamespaceConfig.DEFAULT.namespace(), config::namespace);
         apply(client, "stream-root", NamespaceConfig.DEFAULT.streamRoot(), config::streamRoot);
+        ArchiveConfig archive = ArchiveConfig.from(client.section("archive"));
         tree.check();
-        return Namespaces.connect(uri, config.build(), ledgers);
+        return Namespaces.connect(uri, config.build().withArchive(archive), ledgers);
     }
 
     /** Passes a setting to {@code setter}, and records a value that the setter rejects as a problem of that key. */

@@ -10,6 +10,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -79,17 +80,19 @@ final class LedgerCensus {
     }
 
     private Promise<Void> examine(StreamMetadata stream) {
+        List<SegmentInfo> local =
+                stream.segments().stream().filter(segment -> !segment.evicted()).toList();
         AtomicBoolean isHeld = new AtomicBoolean();
         return Async.forEachWhile(
                         loop,
-                        stream.segments(),
+                        local,
                         1,
                         () -> !isHeld.get(),
                         segment -> holds(stream.id(), segment.ledger()).thenAccept(isHeld::set))
                 .thenRun(() -> {
                     if (isHeld.get()) {
                         held++;
-                    } else if (!stream.segments().isEmpty() && stream.state() != StreamMetadata.LifeState.DELETING) {
+                    } else if (!local.isEmpty() && stream.state() != StreamMetadata.LifeState.DELETING) {
                         missing++;
                     }
                 });

@@ -14,6 +14,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.Feature;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
@@ -55,6 +56,7 @@ public final class NamespaceFeatures {
                 .setFormat(1)
                 .addFeatures(StreamFeature.MERGE.stored())
                 .addFeatures(StreamFeature.COMPACTION.stored())
+                .addFeatures(StreamFeature.ARCHIVE.stored())
                 .build()
                 .toByteArray();
     }
@@ -62,6 +64,33 @@ public final class NamespaceFeatures {
     public Promise<Boolean> isEnabled(StreamFeature feature) {
         return store.get(layout.config(), loop)
                 .thenApply(node -> policy(node).getFeaturesList().contains(feature.stored()));
+    }
+
+    /** Reads the policy, which may be stale. */
+    public Promise<NamespacePolicy> policy() {
+        return store.get(layout.config(), loop).thenApply(node -> policy(node));
+    }
+
+    /** Reads the current location of the archive, which is the default instance if there is none. */
+    public Promise<ArchiveLocation> archiveLocation() {
+        return store.getLinearizable(layout.config(), loop)
+                .thenApply(node -> policy(node).getArchive());
+    }
+
+    /** Changes the location of the archive, unless it is no longer {@code expected}. Completes with the resulting location. */
+    public Promise<ArchiveLocation> setArchiveLocation(ArchiveLocation expected, ArchiveLocation next) {
+        return new ConditionalWrites(store)
+                .update(
+                        layout.config(),
+                        node -> policy(node).getArchive().equals(expected)
+                                ? policy(node).toBuilder()
+                                        .setFormat(1)
+                                        .setArchive(next)
+                                        .build()
+                                        .toByteArray()
+                                : null,
+                        loop)
+                .thenCompose(done -> archiveLocation());
     }
 
     /** Permits features. This cannot be undone. */
@@ -120,11 +149,40 @@ public final class NamespaceFeatures {
     }
 
     /**
-     * Checks that a stream may get a configuration. Fails with Unsupported if that turns compaction on, and the namespace or the owner lacks the feature.
+     * Checks that a stream may get a configuration. Fails with Unsupported if that turns compaction or archiving on, and the namespace or the owner lacks the feature.
      *
      * @param current the stream, or null for a new one
      */
-    public Promise<Void> checkCompaction(String name, @Nullable StreamMetadata current, StreamConfig next) {
+    public Promise<Void> checkConfig(String name, @Nullable StreamMetadata current, StreamConfig next) {
+        return checkCompaction(name, current, next)
+                .thenCompose(checked -> checkArchive("stream '%s'".formatted(name), current, next));
+    }
+
+    Promise<Void> checkArchive(String subject, @Nullable StreamMetadata current, StreamConfig next) {
+        if (!next.archive().enabled()
+                || (current != null && current.config().archive().enabled())) {
+            return loop.completed(null);
+        }
+        Promise<Boolean> supported = current == null || StreamFeature.ARCHIVE.isSetIn(current)
+                ? loop.completed(true)
+                : ownerHas(StreamFeature.ARCHIVE, current);
+        return archiveLocation().thenAcceptBoth(supported, (location, byOwner) -> {
+            if (location.getUri().isEmpty()) {
+                throw new StreamException.Unsupported(
+                        "cannot archive %s: the namespace has no archive; run 'daybook archive init'"
+                                .formatted(subject),
+                        null);
+            }
+            if (!byOwner) {
+                throw new StreamException.Unsupported(
+                        "cannot archive %s: its writer runs an earlier release, or has lost its session; upgrade or stop that writer, and retry"
+                                .formatted(subject),
+                        null);
+            }
+        });
+    }
+
+    private Promise<Void> checkCompaction(String name, @Nullable StreamMetadata current, StreamConfig next) {
         if (!next.compaction().enabled()
                 || (current != null && current.config().compaction().enabled())) {
             return loop.completed(null);

@@ -109,7 +109,8 @@ public final class StreamDirectory {
         }
         return change(
                 "set the default configuration",
-                () -> store.ensure(layout.config(), loop)
+                () -> features.checkArchive("new streams", null, next)
+                        .thenCompose(checked -> store.ensure(layout.config(), loop))
                         .thenCompose(created -> store.getLinearizable(layout.config(), loop))
                         .thenCompose(node -> {
                             NamespacePolicy before = policy(node);
@@ -274,7 +275,7 @@ public final class StreamDirectory {
                             throw guard.inDoubt() ? inDoubt("configuration", name) : refusal;
                         }
                         checkSuspendedUnread(found.value(), next);
-                        return features.checkCompaction(name.value(), found.value(), next)
+                        return features.checkConfig(name.value(), found.value(), next)
                                 .thenCompose(permitted -> checkTopicLags(found.value(), next.compaction()))
                                 .thenCompose(checked -> guard.writeAndRaise(
                                         streams.writeOps(mutation.apply(found.value()), found.version())));
@@ -440,7 +441,7 @@ public final class StreamDirectory {
          */
         Promise<StreamId> attempt() {
             return guard.read()
-                    .thenCompose(read -> features.checkCompaction(name.value(), null, config))
+                    .thenCompose(read -> features.checkConfig(name.value(), null, config))
                     .thenCompose(read -> guard.inDoubt() ? exists() : loop.completed(false))
                     .thenCompose(created -> created ? loop.<Void>completed(null) : write())
                     .thenApply(done -> id);

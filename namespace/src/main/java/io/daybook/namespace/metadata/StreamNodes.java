@@ -1,10 +1,12 @@
 package io.daybook.namespace.metadata;
 
 import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.Internal;
 import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
@@ -14,6 +16,8 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataFormat.Written;
@@ -61,6 +65,7 @@ public final class StreamNodes implements StreamMetadataStore {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final int segmentsMax;
+    private final @Nullable Archive archive;
     private final Cache<PageKey, SegmentPage> pages = Caches.builder()
             .maximumWeight(PAGE_CACHE_BYTES_MAX)
             .<PageKey, SegmentPage>weigher((key, page) -> OBJECT_BYTES * (1 + page.getSegmentsCount()))
@@ -77,9 +82,29 @@ public final class StreamNodes implements StreamMetadataStore {
 
     /** Creates a store that uses {@code segmentsMax} instead of {@link #SEGMENTS_MAX}. */
     public StreamNodes(MetaStore store, NamespaceLayout layout, int segmentsMax) {
+        this(store, layout, segmentsMax, null);
+    }
+
+    private StreamNodes(MetaStore store, NamespaceLayout layout, int segmentsMax, @Nullable Archive archive) {
         this.store = store;
         this.layout = layout;
+        this.archive = archive;
         this.segmentsMax = segmentsMax;
+    }
+
+    /** Returns a store that also reaches the namespace's {@link #archive}, which runs on {@code loop}. The caller closes that archive. */
+    @Internal
+    public StreamNodes withArchive(ArchiveConfig config, Metrics metrics, Loop loop) {
+        return new StreamNodes(
+                store,
+                layout,
+                segmentsMax,
+                new Archive(config, new NamespaceFeatures(store, layout, loop)::archiveLocation, metrics, loop));
+    }
+
+    @Override
+    public @Nullable Archive archive() {
+        return archive;
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.namespace.StreamName;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -124,8 +125,8 @@ public final class SystemDirectory {
         StreamId id = new StreamId(number == 0 ? 1 : number);
         byte[] reference =
                 NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
-        byte[] metadata = StreamMetadataFormat.encode(
-                StreamMetadata.created(id, name, config, loop.clock().millis()));
+        byte[] metadata = StreamMetadataFormat.encode(StreamMetadata.created(
+                id, name, config.withArchive(ArchivePolicy.OFF), loop.clock().millis()));
         List<Op> nodes = List.of(
                 new Op.Create(layout.systemName(name), reference, Mode.PERSISTENT),
                 new Op.Create(layout.stream(id), metadata, Mode.PERSISTENT));

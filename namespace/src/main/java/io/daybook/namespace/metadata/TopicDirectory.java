@@ -107,8 +107,7 @@ public final class TopicDirectory {
                         loop,
                         "create topic '%s'".formatted(name),
                         Outcome.NOT_APPLIED,
-                        () -> features.checkCompaction(name, null, config.stream())
-                                .thenCompose(checked -> permitted()))
+                        () -> features.checkConfig(name, null, config.stream()).thenCompose(checked -> permitted()))
                 .thenCompose(permitted -> createPartitions(
                         name,
                         partitions,
@@ -325,7 +324,7 @@ public final class TopicDirectory {
             }
             StreamName name = new StreamName(current.name());
             StreamDirectory.checkChange(name, before.stream(), after.stream());
-            checks.add(() -> features.checkCompaction(current.name(), current, after.stream()));
+            checks.add(() -> features.checkConfig(current.name(), current, after.stream()));
             List<Op> operations = streams.writeOps(next, partition.version());
             operations.add(NameGuard.raise(layout, name));
             int bytes = operations.stream().mapToInt(TopicDirectory::bytes).sum();

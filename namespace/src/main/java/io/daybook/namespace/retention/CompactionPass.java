@@ -68,7 +68,7 @@ final class CompactionPass {
 
     /** Completes with false if a change of the stream, a restore or a backlog of garbage has interrupted the pass. */
     Promise<Boolean> run() {
-        RewriteScan scan = rewrites.scan(this::pace);
+        RewriteScan scan = rewrites.scan(before.id(), this::pace);
         BooleanSupplier hasSpace = () -> mappedEnd == plan.limit();
         return rewrites.change(handle, CompactionState.beginPass(start, plan.limit()))
                 .thenCompose(begun -> Async.forEachWhile(

@@ -1,6 +1,7 @@
 package io.daybook.namespace.retention;
 
 import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -14,8 +15,9 @@ import java.util.stream.LongStream;
  *
  * @param nowMillis a lower bound of the current time
  * @param limit the end of the last segment that may be compacted; records from here on are not removed, and remove no others
+ * @param awaitsCopy whether the limit rises once the next segment is in the archive
  */
-record CompactionPlan(StreamMetadata stream, long nowMillis, long limit) {
+record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean awaitsCopy) {
     static final long NEVER = Long.MAX_VALUE;
 
     /** Plans with {@code firstUnread}, the lowest offset of the cursors that compaction waits for. */
@@ -29,10 +31,16 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit) {
                         || (!lagMin.isZero() && reachesAge(segment, lagMin) > nowMillis)) {
                     break;
                 }
+                if (stream.config().archive().enabled()
+                        && segment.copy() == null
+                        && ArchiveState.isRetained(stream, segment)) {
+                    // The archive would otherwise lack both the old and the new value of a key.
+                    return new CompactionPlan(stream, nowMillis, limit, true);
+                }
                 limit = segment.endOffset();
             }
         }
-        return new CompactionPlan(stream, nowMillis, limit);
+        return new CompactionPlan(stream, nowMillis, limit, false);
     }
 
     /** The janitor supplies a missing append time. */
@@ -84,7 +92,7 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit) {
 
     /** Returns whether there is a request, and everything in its range that may be compacted is clean. */
     boolean isRequestServed() {
-        return isRequestClosed() && cleanOffset() >= Math.min(limit, state().getRequestedOffset());
+        return isRequestClosed() && cleanOffset() >= Math.min(awaitsCopy ? NEVER : limit, state().getRequestedOffset());
     }
 
     boolean isCheckpointDue() {

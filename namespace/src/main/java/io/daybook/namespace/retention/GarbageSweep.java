@@ -127,6 +127,9 @@ public final class GarbageSweep {
         SortedMap<LedgerId, Boolean> garbage = new TreeMap<>();
         stream.garbage().forEach(each -> garbage.put(each.ledger(), each.closed()));
         for (SegmentInfo segment : stream.segments()) {
+            if (segment.evicted()) {
+                continue;
+            }
             if (stream.state() == LifeState.DELETING) {
                 garbage.put(segment.ledger(), segment.ended() && !segment.hasFencedWriter());
             } else {

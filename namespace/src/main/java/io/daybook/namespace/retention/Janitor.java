@@ -25,6 +25,7 @@ import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.StreamTrash;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.proto.TrashRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -64,6 +65,9 @@ public final class Janitor implements AutoCloseable {
 
     /** The pause between two sweeps while events report all changes. */
     private static final int SAFETY_SWEEP_INTERVALS = 15;
+
+    /** Rewrites read one segment at a time and at a limited rate, so they need little of what readers get. */
+    private static final int ARCHIVE_MEMORY_DIVISOR = 8;
 
     private final MetaStore store;
     private final StreamNodes streams;
@@ -119,10 +123,29 @@ public final class Janitor implements AutoCloseable {
             String name,
             Entropy entropy,
             Loop loop) {
+        this(store, layout, streams, ledgers, config, ArchiveConfig.DEFAULT, name, entropy, loop);
+    }
+
+    /** Creates a janitor with settings for the archive. */
+    public Janitor(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamNodes nodes,
+            LedgerClient ledgers,
+            JanitorConfig config,
+            ArchiveConfig archive,
+            String name,
+            Entropy entropy,
+            Loop loop) {
+        List<Loop> loops = ledgers.loops().all();
+        Loop workerLoop = loops.get(loops.size() - 1);
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
-        this.streams = streams;
+        this.streams = nodes.withArchive(
+                archive.withMemory(DataSize.bytes(archive.memoryBytes() / ARCHIVE_MEMORY_DIVISOR)),
+                ledgers.metrics(),
+                workerLoop);
         this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
         this.restore = new RestoreGuard(store);
@@ -148,17 +171,8 @@ public final class Janitor implements AutoCloseable {
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
 
         ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
-        List<Loop> loops = ledgers.loops().all();
         this.worker = new RewriteWorker(
-                store,
-                layout,
-                streams,
-                ledgers,
-                config,
-                name,
-                maintenance.clock(),
-                entropy,
-                loops.get(loops.size() - 1));
+                store, layout, streams, ledgers, config, name, maintenance.clock(), entropy, workerLoop);
     }
 
     /** Joins the election, and runs rounds whenever this process is the leader. */

@@ -19,10 +19,12 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.CompactionRecord;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -32,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,7 +64,7 @@ final class KeyCompactor {
     private final ClusterClock clock;
     private final Entropy entropy;
     private final Loop loop;
-    private final CompactionShare share;
+    private final WorkerShare share;
     private final DueStreams due;
     private final Pacer pacer;
     private final PeriodicTask visits;
@@ -94,7 +97,7 @@ final class KeyCompactor {
         this.clock = clock;
         this.entropy = entropy;
         this.loop = loop;
-        this.share = new CompactionShare(store, layout, rewrites, interval, this::visit, loop);
+        this.share = new WorkerShare(store, layout, rewrites, StreamFeature.COMPACTION, interval, this::visit, loop);
         this.due = new DueStreams(loop.clock());
         this.pacer = new Pacer(loop);
         this.visits = new PeriodicTask(
@@ -114,10 +117,10 @@ final class KeyCompactor {
         });
     }
 
-    void start(DataSize memory, NamespaceEvents events) {
+    void start(DataSize memory, NamespaceEvents events, Consumer<NamespacePolicy> onPolicy) {
         if (!visits.isClosed()) {
             memoryBytes = Math.min(memory.bytes(), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
-            share.start(events);
+            share.start(events, onPolicy);
             visits.start(Duration.ZERO);
         }
     }

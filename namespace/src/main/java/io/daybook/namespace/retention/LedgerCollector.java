@@ -13,6 +13,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.GarbageLedger;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -97,8 +98,7 @@ final class LedgerCollector {
 
     private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
         return metadata.garbage().stream().anyMatch(garbage -> garbage.ledger().equals(ledger))
-                && metadata.segments().stream()
-                        .noneMatch(segment -> segment.ledger().equals(ledger));
+                && metadata.segments().stream().noneMatch(segment -> segment.uses(ledger));
     }
 
     /** Removes deleted ledgers from the garbage list, and completes with the number removed. */
@@ -113,7 +113,7 @@ final class LedgerCollector {
      * Deletes the ledgers of a deleted stream that are due.
      *
      * @param deletedMillis when the stream was deleted, which starts the deletion delay of its segments
-     * @return a promise of whether all ledgers of the stream are gone
+     * @return a promise of whether all ledgers of the stream are gone, and a worker has deleted its objects in the archive
      */
     Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
         BooleanSupplier sameSession = sameSession();
@@ -127,7 +127,9 @@ final class LedgerCollector {
                         "stream %s has a trash node but is not deleted; remove that node".formatted(metadata.name()));
             }
             List<GarbageLedger> all = new ArrayList<>(metadata.garbage());
-            metadata.segments().forEach(segment -> all.add(asGarbage(segment, deletedMillis)));
+            metadata.segments().stream()
+                    .filter(segment -> !segment.evicted())
+                    .forEach(segment -> all.add(asGarbage(segment, deletedMillis)));
             LedgerId rewrite = metadata.rewriteLedger();
             if (rewrite != null) {
                 all.add(new GarbageLedger(rewrite, deletedMillis, true));
@@ -138,7 +140,9 @@ final class LedgerCollector {
                     .toList();
             return existing(due)
                     .thenCompose(remaining -> deleteLedgers(metadata, remaining, "the stream was deleted", sameSession)
-                            .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(remaining)))
+                            .thenApply(deleted -> due.size() == all.size()
+                                    && deleted.containsAll(remaining)
+                                    && !ArchiveState.mayHaveObjects(metadata)))
                     .thenApply(purged -> {
                         if (purged) {
                             // Keep the first-seen times until all ledgers are deleted. Otherwise a deleted ledger,

@@ -17,6 +17,9 @@ import java.util.function.Predicate;
 final class MergePlan {
     static final int SEGMENTS_MIN = 16;
 
+    /** An evicted segment costs no ledger, and merging it costs requests. */
+    private static final int EVICTED_SEGMENTS_MIN = 64;
+
     static final int SEGMENTS_MAX = 128;
     private static final long SMALL_BYTES_MAX = 8 << 20;
     private static final long RUN_BYTES_MAX = 1 << 30;
@@ -35,9 +38,20 @@ final class MergePlan {
      *     resolve appends by their epoch
      */
     static List<SegmentInfo> choose(StreamMetadata stream, long closedBeforeMillis, Predicate<SegmentInfo> postponed) {
+        // With archiving off, the result would not be copied.
+        Predicate<SegmentInfo> excluded = postponed.or(
+                segment -> segment.copy() != null && !stream.config().archive().enabled());
+        List<SegmentInfo> local = choose(stream, closedBeforeMillis, excluded.or(SegmentInfo::evicted), SEGMENTS_MIN);
+        return local.isEmpty() && stream.config().archive().enabled()
+                ? choose(stream, closedBeforeMillis, excluded.or(segment -> !segment.evicted()), EVICTED_SEGMENTS_MIN)
+                : local;
+    }
+
+    private static List<SegmentInfo> choose(
+            StreamMetadata stream, long closedBeforeMillis, Predicate<SegmentInfo> excluded, int segmentsMin) {
         CompactionPolicy compaction = stream.config().compaction();
         long segmentBytes = stream.config().segmentSizeMax().bytes();
-        long smallBytes = Math.min(SMALL_BYTES_MAX, segmentBytes / SEGMENTS_MIN);
+        long smallBytes = Math.min(SMALL_BYTES_MAX, segmentBytes / segmentsMin);
         long bytesMax = runBytesMax(stream);
         long spanMillisMax = runMillisMax(stream);
         if (compaction.enabled()) {
@@ -49,7 +63,7 @@ final class MergePlan {
         ArrayDeque<SegmentInfo> run = new ArrayDeque<>();
         long bytes = 0;
         for (SegmentInfo segment : stream.segments()) {
-            boolean eligible = !postponed.test(segment)
+            boolean eligible = !excluded.test(segment)
                     && segment.state() == SegmentInfo.State.CLOSED
                     && segment.lastEntry() >= 0
                     && hasTrueTimes(segment)
@@ -65,9 +79,9 @@ final class MergePlan {
                     && (!eligible
                             || run.size() == SEGMENTS_MAX
                             || bytes + segment.bytes() > bytesMax
-                            || (run.size() >= SEGMENTS_MIN && spanMillis(run.getFirst(), segment) > SPAN_MILLIS_MAX)
+                            || (run.size() >= segmentsMin && spanMillis(run.getFirst(), segment) > SPAN_MILLIS_MAX)
                             || spanMillis(run.getFirst(), segment) > spanMax)) {
-                if (run.size() >= SEGMENTS_MIN) {
+                if (run.size() >= segmentsMin) {
                     return List.copyOf(run);
                 }
                 bytes -= run.removeFirst().bytes();
@@ -77,7 +91,7 @@ final class MergePlan {
                 bytes += segment.bytes();
             }
         }
-        return run.size() >= SEGMENTS_MIN ? List.copyOf(run) : List.of();
+        return run.size() >= segmentsMin ? List.copyOf(run) : List.of();
     }
 
     /** Returns the oldest run of closed segments with offsets between {@code from} and {@code to}, or an empty list. */

@@ -7,6 +7,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
@@ -20,6 +21,8 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -133,6 +136,7 @@ public final class RecordDeletion {
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
+                .thenCompose(before -> checkNoIntactCopy(before, seq).thenApply(checked -> before))
                 .thenCompose(before -> handle.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
                         .thenCompose(after -> {
@@ -145,6 +149,33 @@ public final class RecordDeletion {
                                     after.epoch() == before.epoch() ? List.of() : before.unended();
                             return Async.forEach(loop, abandoned, 2, segment -> fence(stream, segment));
                         }));
+    }
+
+    private Promise<Void> checkNoIntactCopy(StreamMetadata stream, long seq) {
+        SegmentInfo segment = stream.segment(seq);
+        String copy = segment != null && ArchiveState.isRetained(stream, segment) ? segment.copy() : null;
+        Archive archive = streams.archive();
+        if (copy == null || archive == null) {
+            return loop.completed(null);
+        }
+        return loop.adopt(Async.on(
+                        archive.loop(),
+                        () -> archive.isIntact(
+                                stream.id(), copy, bytes -> archive.loop().completed(null))))
+                .recover(ObjectStoreException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            "cannot check the copy of segment %d of stream %s: %s"
+                                    .formatted(seq, stream.name(), failure.getMessage()),
+                            failure);
+                })
+                .thenAccept(intact -> {
+                    if (intact) {
+                        throw new StreamException.Invalid(
+                                "segment %d of stream %s is not lost, because the archive has an intact copy; to delete its records, truncate the stream"
+                                        .formatted(seq, stream.name()));
+                    }
+                });
     }
 
     /**

@@ -31,12 +31,13 @@ import io.daybook.stream.record.proto.ReplacementUse;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges small segments in the background, and runs a {@link KeyCompactor}. Every process with a janitor runs one, whether that janitor is elected or not.
+ * Merges small segments in the background, and runs a {@link KeyCompactor} and an {@link Archiver}. Every process with a janitor runs one, whether that janitor is elected or not.
  * The registered workers divide the buckets of streams among them by rendezvous hashing. If two of them choose the same
  * stream, one only wastes its work.
  *
@@ -65,6 +66,7 @@ final class RewriteWorker implements AutoCloseable {
     private final NamespaceFeatures features;
     private final Rewrites rewrites;
     private final KeyCompactor compactor;
+    private final Archiver archiver;
     private final Pacer pacer;
     private final LeaderElection registration;
     private final PeriodicTask rounds;
@@ -101,6 +103,7 @@ final class RewriteWorker implements AutoCloseable {
         this.rewrites = new Rewrites(id, layout.root(), streams, ledgers, new RestoreGuard(store), config, clock, loop);
         this.compactor = new KeyCompactor(
                 store, layout, streams, rewrites, config.interval(), ledgers.metrics(), clock, entropy, loop);
+        this.archiver = new Archiver(store, layout, streams, rewrites, config, ledgers.metrics(), clock, entropy, loop);
         this.pacer = new Pacer(loop);
         this.due = new DueStreams(loop.clock());
         byte[] record = WorkerRecord.newBuilder()
@@ -125,16 +128,21 @@ final class RewriteWorker implements AutoCloseable {
                 onLoop(() -> {
                     visitLater(stream);
                     compactor.onStreamChanged(stream);
+                    archiver.onStreamChanged(stream);
                 });
             }
 
             @Override
             public void onUnknownChanges() {
-                onLoop(compactor::onUnknownChanges);
+                onLoop(() -> {
+                    compactor.onUnknownChanges();
+                    archiver.onUnknownChanges();
+                });
             }
         });
         rewrites.setRate(limits.rate());
-        onLoop(() -> compactor.start(limits.compactionMemory(), events));
+        onLoop(() ->
+                compactor.start(limits.compactionMemory(), events, policy -> archiver.startIfNeeded(policy, events)));
         registration.start();
         rounds.start(Duration.ZERO);
     }
@@ -143,7 +151,11 @@ final class RewriteWorker implements AutoCloseable {
     public void close() {
         rounds.close();
         rewrites.close();
-        onLoop(compactor::close);
+        onLoop(() -> {
+            compactor.close();
+            archiver.close();
+        });
+        Objects.requireNonNull(streams.archive()).close();
         registration
                 .close()
                 .onComplete(

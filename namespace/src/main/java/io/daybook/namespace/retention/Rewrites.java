@@ -19,6 +19,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.record.proto.ReplacementUse;
+import io.daybook.stream.source.SegmentSources;
 import io.daybook.stream.writer.RewriteScan;
 import io.daybook.stream.writer.SegmentRewriter;
 import java.time.Duration;
@@ -32,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the merges and compaction passes of one worker share: its id in the rewrite slots of streams, and its rate limit.
+ * What the merges, compaction passes and copies of one worker share: its id in the rewrite slots of streams, and its rate limit.
  *
  * <p>Thread safety: confined to the worker's loop, except {@link #setRate} and {@link #close}.
  */
@@ -116,8 +117,8 @@ final class Rewrites {
                 : loop.completed(null);
     }
 
-    RewriteScan scan(LongFunction<Promise<Void>> pace) {
-        return new RewriteScan(ledgers, pace, loop);
+    RewriteScan scan(StreamId stream, LongFunction<Promise<Void>> pace) {
+        return new RewriteScan(new SegmentSources(streams, stream, loop), ledgers, pace, loop);
     }
 
     SegmentRewriter rewriter(

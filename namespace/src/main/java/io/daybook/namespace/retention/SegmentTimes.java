@@ -143,7 +143,7 @@ final class SegmentTimes {
 
     /** The ledger of a replacement is newer than its records, so its time says nothing about them. */
     private Promise<@Nullable Long> ledgerCreatedMillis(SegmentInfo segment) {
-        return segment.lineage().version() > 0
+        return segment.lineage().version() > 0 || segment.evicted()
                 ? loop.<@Nullable Long>completed(null)
                 : clock.ledgerCreatedMillis(segment.ledger(), loop);
     }

@@ -16,6 +16,8 @@ import io.daybook.namespace.retention.RetentionPlan.Oversized;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -193,7 +195,8 @@ final class StreamMaintenance {
 
     private Promise<StreamMetadata> correctAppendTimes(StreamMetadataHandle handle, StreamMetadata stream) {
         if (stream.config().retention().ageMax().isZero()
-                && !stream.config().compaction().enabled()) {
+                && !stream.config().compaction().enabled()
+                && !stream.config().archive().enabled()) {
             return loop.completed(stream);
         }
         return times.corrections(stream)
@@ -280,14 +283,21 @@ final class StreamMaintenance {
         return truncated && (segment.state() == SegmentInfo.State.CLOSED || segment.equals(last)) ? segment : null;
     }
 
-    private static boolean canTrim(StreamMetadata stream, SegmentInfo segment) {
+    private boolean canTrim(StreamMetadata stream, SegmentInfo segment) {
+        Archive archive = store.archive();
+        if (segment.evicted() && archive != null && archive.hasFailedRecently()) {
+            // The other streams would have to wait for the timeout.
+            return false;
+        }
         int index = stream.segments().indexOf(segment);
         return index >= 0 && stream.rewriteWorker() == null && canRewrite(stream, index + 1);
     }
 
     /** Returns whether a rewrite may start that turns {@code segments} segments into garbage. */
     static boolean canRewrite(StreamMetadata stream, int segments) {
-        return segments + stream.garbage().size() <= GARBAGE_BACKLOG_MAX && StreamMetadataFormat.writable(stream);
+        return segments + stream.garbage().size() <= GARBAGE_BACKLOG_MAX
+                && segments <= ArchiveState.garbageSpace(stream)
+                && StreamMetadataFormat.writable(stream);
     }
 
     private Promise<StreamMetadata> cancelRewrite(StreamMetadataHandle handle, StreamMetadata stream) {

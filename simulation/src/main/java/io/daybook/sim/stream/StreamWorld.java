@@ -138,8 +138,16 @@ final class StreamWorld {
         Loops loops = node.loops("janitor", 1);
         MetaStore store = intercept.apply(node.metaStore());
         StreamNodes streams = new StreamNodes(store, layout(), config.recordSegmentsMax());
-        Janitor janitor =
-                new Janitor(store, layout(), streams, ledgers.client(loops), timing, name, node.entropy(), loops.of(0));
+        Janitor janitor = new Janitor(
+                store,
+                layout(),
+                streams,
+                ledgers.client(loops),
+                timing,
+                config.archive(),
+                name,
+                node.entropy(),
+                loops.of(0));
         janitor.start(rewriteLimits);
         return janitor;
     }

@@ -126,6 +126,11 @@ public record Replacement(
                 && !RestoreMutations.isHeld(current)
                 && current.config().retention().equals(before.config().retention())
                 && current.config().compaction().equals(before.config().compaction());
-        return permitted ? Collections.indexOfSubList(current.segments(), run) : -1;
+        return permitted ? Collections.indexOfSubList(content(current.segments()), content(run)) : -1;
+    }
+
+    /** Copying and eviction do not change the content, and go on during a replacement. */
+    private static List<SegmentInfo> content(List<SegmentInfo> segments) {
+        return segments.stream().map(segment -> segment.storedIn(null, false)).toList();
     }
 }

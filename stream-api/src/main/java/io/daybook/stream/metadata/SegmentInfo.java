@@ -3,6 +3,7 @@ package io.daybook.stream.metadata;
 import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.LedgerId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata of one segment: the offsets from {@code startOffset} (inclusive) to {@code endOffset} (exclusive),
@@ -28,6 +29,9 @@ import io.daybook.ledger.LedgerId;
  * @param maxEventTime the largest event time in this or an earlier segment; 0 until the segment is closed, and in a
  *     stream without event times
  * @param lineage whether the ledger is the writer's, or replaces one or more segments
+ * @param copy the id of the segment's copy in the archive, or null
+ * @param evicted whether the ledger is garbage or deleted, so that its id only identifies the content. An evicted segment has a copy, unless it is
+ *     lost or truncated.
  * @hidden
  */
 @Internal
@@ -49,7 +53,9 @@ public record SegmentInfo(
         long appendedByMillis,
         long controlBytes,
         long maxEventTime,
-        Lineage lineage) {
+        Lineage lineage,
+        @Nullable String copy,
+        boolean evicted) {
 
     /** The value of an offset or entry id that is not known yet. */
     public static final long UNKNOWN = -1;
@@ -63,6 +69,49 @@ public record SegmentInfo(
                 startOffset);
         Check.argument((endOffset >= 0) == state.ended(), "segment %s is %s but ends at %s", seq, state, endOffset);
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
+    }
+
+    /** Creates a segment that is only in its ledger. */
+    public SegmentInfo(
+            long seq,
+            LedgerId ledger,
+            long epoch,
+            State state,
+            long startOffset,
+            long endOffset,
+            long lastEntry,
+            long bytes,
+            long startTimestamp,
+            long maxTimestamp,
+            long maxTxid,
+            long createdMillis,
+            long closedMillis,
+            boolean closedByRecovery,
+            long appendedByMillis,
+            long controlBytes,
+            long maxEventTime,
+            Lineage lineage) {
+        this(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                appendedByMillis,
+                controlBytes,
+                maxEventTime,
+                lineage,
+                null,
+                false);
     }
 
     /** Creates a segment without an append time, control bytes or event times. */
@@ -136,10 +185,10 @@ public record SegmentInfo(
     }
 
     /** Returns the replacement of a run of segments that ends with this one. */
-    SegmentInfo replaced(LedgerId copy, SegmentEnding content, Lineage copyLineage) {
+    SegmentInfo replaced(LedgerId replacement, SegmentEnding content, Lineage copyLineage) {
         return new SegmentInfo(
                 seq,
-                copy,
+                replacement,
                 epoch,
                 State.CLOSED,
                 content.startOffset(),
@@ -179,7 +228,39 @@ public record SegmentInfo(
                 appendedByMillis,
                 controlBytes,
                 maxEventTime,
-                lineage);
+                lineage,
+                copy,
+                evicted);
+    }
+
+    /** Returns this segment with the same content in other places. */
+    public SegmentInfo storedIn(@Nullable String nextCopy, boolean nextEvicted) {
+        return new SegmentInfo(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                appendedByMillis,
+                controlBytes,
+                maxEventTime,
+                lineage,
+                nextCopy,
+                nextEvicted);
+    }
+
+    /** Returns whether this segment keeps a ledger from being deleted. */
+    public boolean uses(LedgerId other) {
+        return !evicted && ledger.equals(other);
     }
 
     SegmentInfo appendedBy(long millis) {
@@ -209,7 +290,9 @@ public record SegmentInfo(
                 nextAppendedByMillis,
                 controlBytes,
                 maxEventTime,
-                nextLineage);
+                nextLineage,
+                copy,
+                evicted);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */
@@ -232,7 +315,9 @@ public record SegmentInfo(
                 ended() ? appendedByMillis : nowMillis,
                 controlBytes,
                 maxEventTime,
-                lineage);
+                lineage,
+                copy,
+                evicted);
     }
 
     /** Returns whether the ledger is that of a fenced writer, which may still try to append. */
@@ -262,8 +347,8 @@ public record SegmentInfo(
 
     @Override
     public String toString() {
-        return "segment " + seq + " (" + state + ", ledger " + ledger + ", offsets " + startOffset + " to " + endOffset
-                + ")";
+        return "segment " + seq + " (" + state + (evicted ? ", archived" : ", ledger " + ledger) + ", offsets "
+                + startOffset + " to " + endOffset + ")";
     }
 
     /**

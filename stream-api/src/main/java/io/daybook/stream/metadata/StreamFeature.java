@@ -20,7 +20,10 @@ public enum StreamFeature {
     KAFKA_BATCHES(Feature.FEATURE_KAFKA_BATCHES),
 
     /** Key compaction leaves holes in the offsets. */
-    COMPACTION(Feature.FEATURE_COMPACTION);
+    COMPACTION(Feature.FEATURE_COMPACTION),
+
+    /** Segments can be stored in the archive, and then need no ledger. */
+    ARCHIVE(Feature.FEATURE_ARCHIVE);
 
     private final Feature stored;
 

@@ -7,6 +7,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.SegmentInfo.State;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.Feature;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.record.TailState;
@@ -59,6 +60,10 @@ public record StreamMetadata(
         check(segments);
         if (config.compaction().enabled() && !stored.getFeaturesList().contains(Feature.FEATURE_COMPACTION)) {
             stored = stored.toBuilder().addFeatures(Feature.FEATURE_COMPACTION).build();
+        }
+        if (!stored.getFeaturesList().contains(Feature.FEATURE_ARCHIVE)
+                && (config.archive().enabled() || segments.stream().anyMatch(segment -> segment.copy() != null))) {
+            stored = stored.toBuilder().addFeatures(Feature.FEATURE_ARCHIVE).build();
         }
     }
 
@@ -160,7 +165,7 @@ public record StreamMetadata(
 
     /** Returns whether a segment, a garbage entry or an unfinished rewrite refers to {@code ledger}. */
     public boolean references(LedgerId ledger) {
-        return segments.stream().anyMatch(segment -> segment.ledger().equals(ledger))
+        return segments.stream().anyMatch(segment -> segment.uses(ledger))
                 || garbage.stream().anyMatch(entry -> entry.ledger().equals(ledger))
                 || ledger.equals(rewriteLedger());
     }
@@ -220,12 +225,37 @@ public record StreamMetadata(
         }
 
         /**
-         * Removes a segment, and adds its ledger to the garbage. The other parameters are those of
+         * Removes a segment, and adds its ledger and its copy to the garbage. The other parameters are those of
          * {@link GarbageLedger}.
          */
         void drop(SegmentInfo segment, long notBeforeMillis, boolean closed) {
             segments.remove(segment);
-            garbage.add(new GarbageLedger(segment.ledger(), notBeforeMillis, closed));
+            if (!segment.evicted()) {
+                garbage.add(new GarbageLedger(segment.ledger(), notBeforeMillis, closed));
+            }
+            if (segment.copy() != null) {
+                discardCopy(segment.copy(), notBeforeMillis, segment.endOffset());
+            }
+        }
+
+        /** Adds a copy to the garbage. It stays until the offsets below {@code endOffset} are truncated or in other copies. */
+        void discardCopy(String copy, long notBeforeMillis, long endOffset) {
+            changeArchive(archive -> archive.addGarbageBuilder()
+                    .setCopy(copy)
+                    .setNotBeforeMs(notBeforeMillis)
+                    .setEndOffset(endOffset));
+        }
+
+        void changeArchive(Consumer<ArchiveRecord.Builder> change) {
+            ArchiveRecord.Builder archive = stored.getArchive().toBuilder();
+            change.accept(archive);
+            stored = stored.toBuilder().setArchive(archive).build();
+        }
+
+        /** Keeps a segment, but adds its ledger to the garbage. */
+        void evict(SegmentInfo segment, long notBeforeMillis) {
+            segments.set(segments.indexOf(segment), segment.storedIn(segment.copy(), true));
+            garbage.add(new GarbageLedger(segment.ledger(), notBeforeMillis, !segment.hasFencedWriter()));
         }
     }
 

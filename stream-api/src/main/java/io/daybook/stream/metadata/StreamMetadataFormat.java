@@ -7,6 +7,7 @@ import io.daybook.base.error.Check;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.Replication;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
@@ -17,12 +18,14 @@ import io.daybook.stream.StreamOwner;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.proto.AllowedWriters;
+import io.daybook.stream.metadata.proto.ArchiveSettings;
 import io.daybook.stream.metadata.proto.ClosedBy;
 import io.daybook.stream.metadata.proto.CompactionSettings;
 import io.daybook.stream.metadata.proto.OwnerRecord;
 import io.daybook.stream.metadata.proto.PageReference;
 import io.daybook.stream.metadata.proto.RetentionPolicy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.metadata.proto.SegmentLocation;
 import io.daybook.stream.metadata.proto.SegmentPage;
 import io.daybook.stream.metadata.proto.SegmentState;
 import io.daybook.stream.metadata.proto.StreamRecord;
@@ -35,6 +38,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -271,7 +275,8 @@ public final class StreamMetadataFormat {
         return builder.build();
     }
 
-    private static SegmentInfo segment(SegmentDescriptor descriptor) {
+    /** Decodes the descriptor of a segment. */
+    public static SegmentInfo segment(SegmentDescriptor descriptor) {
         return new SegmentInfo(
                 descriptor.getSeq(),
                 new LedgerId(descriptor.getLedgerId()),
@@ -304,10 +309,13 @@ public final class StreamMetadataFormat {
                         descriptor.getFirstEpoch(),
                         descriptor.getCompacted(),
                         descriptor.hasFirstTombstone() ? descriptor.getFirstTombstone() : Lineage.NO_TOMBSTONE,
-                        descriptor.getLedgerCreatedMs()));
+                        descriptor.getLedgerCreatedMs()),
+                descriptor.getCopy().isEmpty() ? null : descriptor.getCopy(),
+                descriptor.getLocation() == SegmentLocation.EVICTED);
     }
 
-    private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
+    /** Encodes a segment. Preserves the unknown fields of {@code stored}. */
+    public static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
         SegmentDescriptor.Builder builder = stored.toBuilder()
                 .setSeq(segment.seq())
                 .setLedgerId(segment.ledger().value())
@@ -333,6 +341,8 @@ public final class StreamMetadataFormat {
                 .setFirstEpoch(segment.lineage().firstEpoch())
                 .setCompacted(segment.lineage().compacted())
                 .setLedgerCreatedMs(segment.lineage().ledgerCreatedMillis())
+                .setCopy(Objects.requireNonNullElse(segment.copy(), ""))
+                .setLocation(segment.evicted() ? SegmentLocation.EVICTED : SegmentLocation.LEDGER)
                 .clearFirstTombstone();
         if (segment.lineage().firstTombstone() != Lineage.NO_TOMBSTONE) {
             builder.setFirstTombstone(segment.lineage().firstTombstone());
@@ -384,6 +394,19 @@ public final class StreamMetadataFormat {
                     .setDirtyRatio(compaction.dirtyRatio())
                     .setTombstoneRetentionMs(compaction.tombstoneRetention().toMillis());
         }
+        ArchivePolicy archive = config.archive();
+        if (stored.hasArchive() || !archive.equals(ArchivePolicy.OFF)) {
+            ArchiveSettings.Builder settings = builder.getArchiveBuilder()
+                    .setEnabled(archive.enabled())
+                    .clearKeepLocalMs()
+                    .clearKeepLocalBytes();
+            if (archive.keepLocal() != null) {
+                settings.setKeepLocalMs(archive.keepLocal().toMillis());
+            }
+            if (archive.keepLocalSize() != null) {
+                settings.setKeepLocalBytes(archive.keepLocalSize().bytes());
+            }
+        }
         return builder.build();
     }
 
@@ -423,7 +446,15 @@ public final class StreamMetadataFormat {
                 s.getRequireFence(),
                 s.getEventTimes(),
                 s.getPropertiesMap(),
-                s.hasCompaction() ? compaction(s.getCompaction()) : CompactionPolicy.OFF);
+                s.hasCompaction() ? compaction(s.getCompaction()) : CompactionPolicy.OFF,
+                s.hasArchive() ? archive(s.getArchive()) : ArchivePolicy.OFF);
+    }
+
+    private static ArchivePolicy archive(ArchiveSettings stored) {
+        return new ArchivePolicy(
+                stored.getEnabled(),
+                stored.hasKeepLocalMs() ? Duration.ofMillis(stored.getKeepLocalMs()) : null,
+                stored.hasKeepLocalBytes() ? DataSize.bytes(stored.getKeepLocalBytes()) : null);
     }
 
     private static CompactionPolicy compaction(CompactionSettings stored) {

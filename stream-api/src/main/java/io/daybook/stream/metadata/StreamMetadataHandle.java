@@ -102,6 +102,11 @@ public final class StreamMetadataHandle {
         return loop.adopt(store.awaitEvents(ageMax, IsolatedLoop.unwrap(loop)));
     }
 
+    /** Returns the store of this handle. */
+    public StreamMetadataStore store() {
+        return store;
+    }
+
     /** See {@link StreamMetadataStore#sessionId}. */
     public long sessionId() {
         return store.sessionId();

@@ -6,6 +6,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +33,11 @@ public interface StreamMetadataStore {
      */
     default long sessionId() {
         return 0;
+    }
+
+    /** Returns the archive that holds the copies which the metadata lists, or null if this store cannot reach it. */
+    default @Nullable Archive archive() {
+        return null;
     }
 
     /** Returns the {@link MetaStore#eventEpoch} of a stream's metadata. */

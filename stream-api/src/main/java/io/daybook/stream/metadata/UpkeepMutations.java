@@ -32,20 +32,41 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     public static final long LOST_OFFSETS = 1L << 32;
     // The maximum length of the garbage list. Further truncated segments stay listed until some ledgers have been
     // deleted.
-    private static final int GARBAGE_MAX = 1_024;
+    static final int GARBAGE_MAX = 1_024;
 
     /** Moves the head to {@code offset}, which must not be beyond the tail, and turns earlier segments into garbage. */
     public Mutation truncate(long offset, long nowMillis) {
         return new MaintenanceMutation(
                 "truncate",
-                current -> current.head() >= offset && removable(current, offset) == 0,
+                current -> current.head() >= offset && !canFree(current, offset),
                 current -> current.with(next -> {
                     next.head = Math.max(current.head(), offset);
-                    int count = removable(current, next.head);
-                    for (SegmentInfo segment : current.segments().subList(0, count)) {
+                    List<SegmentInfo> truncated = removable(current, next.head);
+                    int count = droppable(current, truncated);
+                    for (SegmentInfo segment : truncated.subList(0, count)) {
                         next.drop(segment, notBefore(segment, nowMillis), !segment.hasFencedWriter());
                     }
+                    // An unavailable archive must not keep ledgers from being deleted.
+                    truncated.stream()
+                            .skip(count)
+                            .filter(segment -> !segment.evicted())
+                            .forEach(segment -> next.evict(segment, notBefore(segment, nowMillis)));
                 }));
+    }
+
+    private static boolean canFree(StreamMetadata current, long offset) {
+        List<SegmentInfo> truncated = removable(current, offset);
+        return droppable(current, truncated) > 0 || truncated.stream().anyMatch(segment -> !segment.evicted());
+    }
+
+    /** Counts the oldest of the {@code truncated} segments whose copies fit into the garbage list. */
+    private static int droppable(StreamMetadata current, List<SegmentInfo> truncated) {
+        int space = ArchiveState.garbageSpace(current);
+        int count = 0;
+        while (count < truncated.size() && (truncated.get(count).copy() == null || count < space)) {
+            count++;
+        }
+        return count;
     }
 
     /** Truncates as {@link #truncate} does, unless {@code condition} returns a failure for the current metadata. */
@@ -76,22 +97,25 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Counts the oldest segments that end at or before {@code offset} and can be removed now. The newest closed segment
+     * Returns the oldest segments that end at or before {@code offset} and can be removed now. The newest closed segment
      * is never removed, because the next owner restores the state of the producers from it; a rewrite frees its records
      * instead. Any lost segments after that segment stay too.
      */
-    private static int removable(StreamMetadata current, long offset) {
+    private static List<SegmentInfo> removable(StreamMetadata current, long offset) {
         int ended = (int) current.segments().stream().filter(SegmentInfo::ended).count();
         int firstKeptIndex = ended - 1;
         while (firstKeptIndex > 0 && current.segments().get(firstKeptIndex).state() == SegmentInfo.State.LOST) {
             firstKeptIndex--;
         }
-        int countMax = Math.min(firstKeptIndex, GARBAGE_MAX - current.garbage().size());
+        int space = GARBAGE_MAX - current.garbage().size();
         int count = 0;
-        while (count < countMax && current.segments().get(count).endOffset() <= offset) {
+        while (count < firstKeptIndex
+                && space > 0
+                && current.segments().get(count).endOffset() <= offset) {
+            space -= current.segments().get(count).evicted() ? 0 : 1;
             count++;
         }
-        return count;
+        return current.segments().subList(0, count);
     }
 
     /** Turns the ledger of an unfinished rewrite into garbage, unless the stream is held: it may have been committed after the backup. */

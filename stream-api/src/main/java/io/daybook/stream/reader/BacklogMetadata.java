@@ -220,7 +220,7 @@ final class BacklogMetadata {
         NavigableSet<Integer> starts = consumerIndexes();
         for (int start : starts) {
             segments.subList(start, Objects.requireNonNullElse(starts.higher(start), segments.size())).stream()
-                    .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)
+                    .filter(segment -> segment.state() == SegmentInfo.State.CLOSED && !segment.evicted())
                     .map(SegmentInfo::ledger)
                     .filter(ledger -> !copies.containsKey(ledger))
                     .limit(ROUND_LEDGERS_MAX)

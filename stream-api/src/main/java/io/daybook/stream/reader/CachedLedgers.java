@@ -61,7 +61,9 @@ final class CachedLedgers implements LedgerOpener {
     void update(StreamMetadata stream) {
         unended = stream.unended().stream().map(SegmentInfo::ledger).toList();
         Set<LedgerId> unlisted = new TreeSet<>(readers.keySet());
-        stream.segments().forEach(segment -> unlisted.remove(segment.ledger()));
+        stream.segments().stream()
+                .filter(segment -> !segment.evicted())
+                .forEach(segment -> unlisted.remove(segment.ledger()));
         unlisted.forEach(this::forget);
         if (!closed) {
             unended.forEach(this::shared);

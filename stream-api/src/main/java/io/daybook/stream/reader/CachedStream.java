@@ -12,6 +12,7 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
@@ -308,6 +309,11 @@ final class CachedStream {
     /** Returns the store for a reader. Its watch misses no change that this object has not applied. */
     StreamMetadataStore storeForReader() {
         return new StreamMetadataStore() {
+            @Override
+            public @Nullable Archive archive() {
+                return store.archive();
+            }
+
             @Override
             public Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop caller) {
                 return store.read(stream, caller);

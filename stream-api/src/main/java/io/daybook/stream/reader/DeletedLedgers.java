@@ -45,7 +45,9 @@ final class DeletedLedgers {
                 .onComplete(
                         metadata -> {
                             SegmentInfo listed = metadata.segment(segment.seq());
-                            stillListed = listed != null && listed.ledger().equals(segment.ledger())
+                            stillListed = listed != null
+                                            && listed.copy() == null
+                                            && listed.ledger().equals(segment.ledger())
                                     ? segment.ledger()
                                     : null;
                         },

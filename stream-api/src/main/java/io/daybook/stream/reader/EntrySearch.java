@@ -4,9 +4,10 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerException;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordFormat;
+import io.daybook.stream.source.SegmentSource;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,7 @@ final class EntrySearch {
     /** The usual number of control entries at the end of a ledger: a no-op, a producer snapshot and the end marker. */
     static final int TRAILING_ENTRIES = 3;
 
-    private final LedgerReader reader;
+    private final SegmentSource reader;
     private final Loop loop;
     private final long offset;
     private final long lastEntry;
@@ -36,7 +37,7 @@ final class EntrySearch {
     private long highOffset = -1;
     private int probes;
 
-    EntrySearch(LedgerReader reader, Loop loop, long startOffset, long lastEntry, long offset) {
+    EntrySearch(SegmentSource reader, Loop loop, long startOffset, long lastEntry, long offset) {
         this.reader = reader;
         this.loop = loop;
         this.offset = offset;
@@ -48,11 +49,17 @@ final class EntrySearch {
 
     /** Starts the search at the entry {@code hint}, if that is within the ledger. Fails if a ledger read fails. */
     Promise<Long> start(long hint) {
-        if (hint > low && hint < high) {
-            probe(hint);
-        } else {
-            step();
-        }
+        Futures.whenDone(reader.search(state -> state.nextOffset() <= offset), loop, (indexed, failure) -> {
+            if (indexed == null) {
+                result.completeExceptionally(Objects.requireNonNull(failure));
+            } else if (indexed != SegmentSource.NO_INDEX) {
+                result.complete(Math.min(indexed, lastEntry));
+            } else if (hint > low && hint < high) {
+                probe(hint);
+            } else {
+                step();
+            }
+        });
         return result;
     }
 

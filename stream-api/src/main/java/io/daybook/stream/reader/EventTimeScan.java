@@ -4,9 +4,9 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
+import io.daybook.stream.source.SegmentSource;
 
 /**
  * Reads entries of a segment in order, until a record at or after the head has at least a given event time. The first
@@ -25,15 +25,16 @@ final class EventTimeScan {
      */
     record Stop(boolean matches, long offset) {}
 
-    private final LedgerReader reader;
+    private final SegmentSource reader;
     private final long lastEntry;
     private final long head;
     private final long eventTime;
     private final Loop loop;
     private final Promise<Stop> result;
     private int entryBytesMax = 1;
+    private long nextEntry;
 
-    private EventTimeScan(LedgerReader reader, long lastEntry, long head, long eventTime, Loop loop) {
+    private EventTimeScan(SegmentSource reader, long lastEntry, long head, long eventTime, Loop loop) {
         this.reader = reader;
         this.lastEntry = lastEntry;
         this.head = head;
@@ -43,7 +44,7 @@ final class EventTimeScan {
     }
 
     /** Scans the entries from {@code first} to {@code last}, inclusive. Borrows {@code reader}. */
-    static Promise<Stop> run(LedgerReader reader, long first, long last, long head, long eventTime, Loop loop) {
+    static Promise<Stop> run(SegmentSource reader, long first, long last, long head, long eventTime, Loop loop) {
         EventTimeScan scan = new EventTimeScan(reader, last, head, eventTime, loop);
         scan.read(first, 1);
         return scan.result;
@@ -55,11 +56,11 @@ final class EventTimeScan {
                 .thenApply(this::scan)
                 .onComplete(
                         stop -> {
-                            if (stop.matches() || last == lastEntry) {
+                            if (stop.matches() || nextEntry > lastEntry) {
                                 result.complete(stop);
                             } else {
                                 long fitting = Math.max(1, READ_BYTES_TARGET / entryBytesMax);
-                                read(last + 1, Math.min(Math.min(2 * count, READ_ENTRIES_MAX), fitting));
+                                read(nextEntry, Math.min(Math.min(2 * count, READ_ENTRIES_MAX), fitting));
                             }
                         },
                         result::completeExceptionally);
@@ -72,6 +73,7 @@ final class EventTimeScan {
                 try (RecordBatch batch = RecordBatch.parse(entry.payload().retainedSlice())) {
                     entryBytesMax = Math.max(entryBytesMax, batch.size());
                     end = batch.header().endOffset();
+                    nextEntry = entry.entryId() + 1;
                     RecordCursor records = RecordCursor.of(batch.stored());
                     while (records.next()) {
                         if (records.offset() >= head && records.eventTimeOrTimestamp() >= eventTime) {

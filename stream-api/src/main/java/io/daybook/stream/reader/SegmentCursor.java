@@ -5,7 +5,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.Gap;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -14,6 +13,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.source.SegmentSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SegmentCursor implements AutoCloseable {
     private final StreamId stream;
-    private final LedgerReader reader;
+    private final SegmentSource reader;
     private final Loop loop;
 
     private SegmentInfo segment;
@@ -49,7 +49,7 @@ final class SegmentCursor implements AutoCloseable {
     private SegmentCursor(
             StreamId stream,
             SegmentInfo segment,
-            LedgerReader reader,
+            SegmentSource reader,
             Loop loop,
             long position,
             Set<Gap.Reason> skipped) {
@@ -64,12 +64,12 @@ final class SegmentCursor implements AutoCloseable {
     /**
      * Opens a cursor at the entry of {@code segment} that contains {@code offset}.
      *
-     * @param ledger the segment's ledger; the cursor closes it
+     * @param ledger the segment's entries; the cursor closes them
      * @param entryHint the entry to try first, or -1
      * @param skipped the kinds of gap to skip instead of failing
      */
     static Promise<SegmentCursor> open(
-            CompletableFuture<LedgerReader> ledger,
+            CompletableFuture<SegmentSource> ledger,
             StreamId stream,
             SegmentInfo segment,
             long offset,
@@ -158,14 +158,17 @@ final class SegmentCursor implements AutoCloseable {
                 if (read != null) {
                     rangeMax = rangeMax < countMax ? 2 * rangeMax : Integer.MAX_VALUE;
                     accept(read.entries(), chunk);
-                } else if (EntrySearch.isUnreadable(failure) && segment.ended() && position >= segment.endOffset()) {
+                } else if ((EntrySearch.isUnreadable(failure) || failure instanceof StreamException.Corrupt)
+                        && segment.ended()
+                        && position >= segment.endOffset()) {
                     // All records have been read, and only control entries remain.
                     chunk.complete(new Chunk(List.of(), true));
                 } else if (EntrySearch.isUnreadable(failure) && count > 1 && reachesTrailingEntries(count)) {
                     rangeMax = count / 2;
                     chunk.complete(new Chunk(List.of(), false));
                 } else if (maySkip(failure)) {
-                    narrowOrSkip(count);
+                    narrowOrSkip(
+                            count, failure instanceof StreamException.Corrupt ? Gap.Reason.CORRUPT : Gap.Reason.LOST);
                     chunk.complete(new Chunk(List.of(), false));
                 } else {
                     chunk.completeExceptionally(failure == null ? new IllegalStateException() : failure);
@@ -185,10 +188,10 @@ final class SegmentCursor implements AutoCloseable {
     }
 
     /** Handles a read of {@code count} entries of which some are lost: narrows the range, or skips a single entry. */
-    private void narrowOrSkip(int count) {
+    private void narrowOrSkip(int count, Gap.Reason reason) {
         if (count == 1) {
-            missing = Gap.Reason.LOST;
-            nextEntry++;
+            missing = reason;
+            nextEntry = reader.nextAfterDamage(nextEntry);
         } else {
             rangeMax = count / 2;
         }
@@ -216,6 +219,11 @@ final class SegmentCursor implements AutoCloseable {
             pendingPoll = null;
             polling.complete(new Chunk(List.of(), false));
         }
+    }
+
+    /** Returns why the entries at the end of the segment were skipped. */
+    Gap.Reason missingAtEnd() {
+        return missing == null ? Gap.Reason.LOST : missing;
     }
 
     SegmentInfo segment() {

@@ -26,6 +26,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.reader.TailQuery.Tail;
+import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -314,7 +315,12 @@ public final class StreamReaders {
             case HEAD -> found.complete(new ResolvedOffset(metadata, metadata.head()));
             case TIME, TXID, EVENT_TIME -> {
                 Futures.whenDone(
-                        TimeOrTxidSearch.find(metadata, start, source.ledgers(), loop),
+                        TimeOrTxidSearch.find(
+                                metadata,
+                                start,
+                                segment -> new SegmentSources(store, metadata.id(), loop)
+                                        .open(segment, source.ledgers()::open),
+                                loop),
                         loop,
                         (offset, failure) ->
                                 complete(found, offset == null ? null : new ResolvedOffset(metadata, offset), failure));

@@ -3,6 +3,7 @@ package io.daybook.stream.reader;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.Gap;
@@ -21,8 +22,10 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,6 +58,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private final ReadHistory history;
     private final DeletedLedgers deletedLedgers;
     private final LedgerOpener ledgers;
+    private final SegmentSources sources;
     private final long startOffset;
     private final ReadAhead readAhead;
     private final MetadataFollower follower;
@@ -112,6 +116,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.config = config;
         this.options = options;
         this.ledgers = ledgers;
+        this.sources = new SegmentSources(metadataHandle.store(), stream, loop);
         this.startOffset = offset;
         this.prefetcher = new LedgerPrefetcher(ledgers);
         this.loop = loop;
@@ -153,6 +158,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     void start(boolean current) {
         metrics.readers.add(1);
         ledgers.onMetadata(follower.metadata());
+        sources.prepare(follower.metadata());
         follower.start(current);
         advance();
         scheduleStallCheck();
@@ -408,6 +414,8 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         return present != null
                 && present.seq() == segment.seq()
                 && present.ledger().equals(segment.ledger())
+                && Objects.equals(present.copy(), segment.copy())
+                && present.evicted() == segment.evicted()
                 && segment.state() != SegmentInfo.State.LOST;
     }
 
@@ -420,7 +428,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         hint = null;
         Futures.whenDone(
                 SegmentCursor.open(
-                        prefetcher.open(segment.ledger()),
+                        sources.open(segment, prefetcher::open),
                         stream,
                         segment,
                         position,
@@ -496,7 +504,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             // The ledger is shorter than the metadata says, so reopening it would not help.
             skip(
                     segment.endOffset(),
-                    Gap.Reason.LOST,
+                    segment.copy() == null ? Gap.Reason.LOST : cursor.missingAtEnd(),
                     new StreamException.DataLost(
                             "stream %s has lost its records from offset %d on, because ledger %s ends too early; continue reading at offset %d"
                                     .formatted(name(), position, segment.ledger(), segment.endOffset())));
@@ -546,8 +554,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
         // Probably an empty segment was removed, or a bookie is unavailable. Retry with fresh metadata.
         loop.schedule(backoffNanos, follower::reload);
-        if (failed instanceof LedgerException.ReadFailed && !awaitsBookies) {
-            // The bookies may return before the metadata store does.
+        if ((failed instanceof LedgerException.ReadFailed || failed instanceof ObjectStoreException)
+                && !awaitsBookies) {
+            // The bookies or the archive may return before the metadata store does.
             awaitsBookies = true;
             int attempt = openAttempts;
             loop.schedule(backoffNanos + CachedStream.SECOND_WAY_DELAY.toNanos(), () -> {
@@ -589,6 +598,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
         head = newer.head();
         ledgers.onMetadata(newer);
+        sources.prepare(newer);
         ReadHistory.Change change = history.update(newer, readAhead.position());
         awaitsRestore = change == ReadHistory.Change.UNDECIDED;
         switch (change) {
@@ -672,7 +682,14 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             if (++stalledChecks > config.stallLimit()) {
                 stalledChecks = 0;
                 fail(new StreamException.ReadStalled(
-                        "offset %d of stream %s is stored but is not delivered".formatted(position, name()), null));
+                        "offset %d of stream %s is stored but %s"
+                                .formatted(
+                                        position,
+                                        name(),
+                                        cursor.segment().evicted()
+                                                ? "the archive does not respond"
+                                                : "is not delivered"),
+                        null));
             } else {
                 advance();
             }

@@ -1,10 +1,9 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.ledger.LedgerException;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
@@ -14,8 +13,12 @@ import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
+import io.daybook.stream.record.TailState;
+import io.daybook.stream.source.SegmentSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,16 +35,20 @@ final class TimeOrTxidSearch {
     private final StreamMetadata metadata;
     private final Kind kind;
     private final long value;
-    private final LedgerOpener ledgers;
+    private final Function<SegmentInfo, CompletableFuture<SegmentSource>> sources;
     private final Loop loop;
     private final Promise<Long> result;
 
-    private TimeOrTxidSearch(StreamMetadata metadata, StartPosition position, LedgerOpener ledgers, Loop loop) {
+    private TimeOrTxidSearch(
+            StreamMetadata metadata,
+            StartPosition position,
+            Function<SegmentInfo, CompletableFuture<SegmentSource>> sources,
+            Loop loop) {
         this.metadata = metadata;
         // In a stream without event times, every record counts with its timestamp.
         this.kind = position.kind() == Kind.EVENT_TIME && !metadata.config().eventTimes() ? Kind.TIME : position.kind();
         this.value = position.value();
-        this.ledgers = ledgers;
+        this.sources = sources;
         this.loop = loop;
         this.result = loop.promise();
     }
@@ -52,8 +59,12 @@ final class TimeOrTxidSearch {
      *
      * @param position a position of kind TIME, TXID or EVENT_TIME
      */
-    static Promise<Long> find(StreamMetadata metadata, StartPosition position, LedgerOpener ledgers, Loop loop) {
-        TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, position, ledgers, loop);
+    static Promise<Long> find(
+            StreamMetadata metadata,
+            StartPosition position,
+            Function<SegmentInfo, CompletableFuture<SegmentSource>> sources,
+            Loop loop) {
+        TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, position, sources, loop);
         List<SegmentInfo> segments = metadata.segments();
         int from = 0;
         while (from < segments.size() && segments.get(from).ended() && search.precedesMatch(segments.get(from))) {
@@ -64,6 +75,9 @@ final class TimeOrTxidSearch {
     }
 
     private boolean precedesMatch(SegmentInfo segment) {
+        if (segment.evicted() && segment.endOffset() <= metadata.head()) {
+            return true;
+        }
         return switch (kind) {
             case TXID -> segment.maxTxid() < value;
             case EVENT_TIME -> segment.maxEventTime() < value || segment.endOffset() <= metadata.head();
@@ -71,11 +85,11 @@ final class TimeOrTxidSearch {
         };
     }
 
-    private boolean precedesMatch(BatchHeader header) {
+    private boolean precedesMatch(TailState after) {
         return switch (kind) {
-            case TXID -> header.lastTxid() < value;
-            case EVENT_TIME -> header.maxEventTime() < value || header.endOffset() <= metadata.head();
-            default -> header.timestamp() < value;
+            case TXID -> after.txid() < value;
+            case EVENT_TIME -> after.maxEventTime() < value || after.nextOffset() <= metadata.head();
+            default -> after.timestamp() < value;
         };
     }
 
@@ -94,7 +108,7 @@ final class TimeOrTxidSearch {
             complete(segment.startOffset());
             return;
         }
-        Futures.whenDone(ledgers.open(segment.ledger()), loop, (reader, failure) -> {
+        Futures.whenDone(sources.apply(segment), loop, (reader, failure) -> {
             if (reader == null) {
                 fail(failure);
                 return;
@@ -120,7 +134,7 @@ final class TimeOrTxidSearch {
 
     /** Searches from a segment on whose successor has proved that it ends at {@code end}. */
     private void searchAgain(List<SegmentInfo> segments, long end) {
-        Futures.whenDone(ledgers.open(segments.get(0).ledger()), loop, (reader, failure) -> {
+        Futures.whenDone(sources.apply(segments.get(0)), loop, (reader, failure) -> {
             if (reader == null) {
                 fail(failure);
             } else {
@@ -130,7 +144,7 @@ final class TimeOrTxidSearch {
     }
 
     /** The bookies may not know yet that the entries up to {@code end} are confirmed. */
-    private void findLastAndSearch(List<SegmentInfo> segments, LedgerReader reader, long entry, long end) {
+    private void findLastAndSearch(List<SegmentInfo> segments, SegmentSource reader, long entry, long end) {
         withHeader(reader, entry, header -> {
             if (header.endOffset() < end) {
                 findLastAndSearch(segments, reader, entry + 1, end);
@@ -141,8 +155,8 @@ final class TimeOrTxidSearch {
     }
 
     /** Searches the first segment up to its entry {@code last}, and then the other segments. Closes {@code reader}. */
-    private void searchLedger(List<SegmentInfo> segments, LedgerReader reader, long last, long end) {
-        binarySearch(reader, 0, last + 1, last + 1, end, (entry, segmentEnd) -> {
+    private void searchLedger(List<SegmentInfo> segments, SegmentSource reader, long last, long end) {
+        findEntry(reader, last, end, (entry, segmentEnd) -> {
             if (entry == null) {
                 // No record in this segment matches.
                 reader.close();
@@ -163,7 +177,7 @@ final class TimeOrTxidSearch {
     }
 
     /** Scans the entries {@code first} to {@code last} of the first segment, and then searches the other segments. */
-    private void scanEventTimes(List<SegmentInfo> segments, LedgerReader reader, long first, long last, long end) {
+    private void scanEventTimes(List<SegmentInfo> segments, SegmentSource reader, long first, long last, long end) {
         Futures.whenDone(
                 EventTimeScan.run(reader, first, last, metadata.head(), value, loop), loop, (stop, failure) -> {
                     reader.close();
@@ -187,19 +201,33 @@ final class TimeOrTxidSearch {
         void done(@Nullable Long entry, long end);
     }
 
+    /** Finds the first matching entry up to {@code last}, by the source's index if it has one. */
+    private void findEntry(SegmentSource reader, long last, long end, SearchCallback callback) {
+        Futures.whenDone(reader.search(this::precedesMatch), loop, (indexed, failure) -> {
+            if (indexed == null) {
+                reader.close();
+                fail(failure);
+            } else if (indexed == SegmentSource.NO_INDEX) {
+                binarySearch(reader, 0, last + 1, last + 1, end, callback);
+            } else {
+                binarySearch(reader, Math.min(indexed, last), Math.min(indexed, last + 1), last + 1, end, callback);
+            }
+        });
+    }
+
     /**
      * Finds the first matching entry in {@code [low, high]}. The entry {@code high} is known to match, unless it equals
      * {@code entryCount}, which is one past the last entry.
      */
     private void binarySearch(
-            LedgerReader reader, long low, long high, long entryCount, long end, SearchCallback callback) {
+            SegmentSource reader, long low, long high, long entryCount, long end, SearchCallback callback) {
         if (low >= high) {
             callback.done(high == entryCount ? null : high, end);
             return;
         }
         long middle = low + (high - low) / 2;
         withHeader(reader, middle, header -> {
-            if (precedesMatch(header)) {
+            if (precedesMatch(TailState.after(header))) {
                 binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
             } else {
                 binarySearch(reader, low, middle, entryCount, end, callback);
@@ -208,7 +236,7 @@ final class TimeOrTxidSearch {
     }
 
     /** Reads the header of an entry. A failure closes {@code reader} and ends the search. */
-    private void withHeader(LedgerReader reader, long entry, Consumer<BatchHeader> use) {
+    private void withHeader(SegmentSource reader, long entry, Consumer<BatchHeader> use) {
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
             if (entries == null) {
                 reader.close();
@@ -228,7 +256,7 @@ final class TimeOrTxidSearch {
     }
 
     /** Returns the offset of the first matching record in {@code entry}. */
-    private Promise<Long> scan(LedgerReader reader, long entry) {
+    private Promise<Long> scan(SegmentSource reader, long entry) {
         Promise<Long> offset = loop.promise();
         Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
             if (entries == null) {
@@ -273,7 +301,7 @@ final class TimeOrTxidSearch {
                     StreamException.Outcome.NOT_APPLIED,
                     "stream %s could not be searched: %s"
                             .formatted(metadata.name(), failure == null ? "no response" : failure.getMessage()),
-                    failure instanceof LedgerException ? failure : null));
+                    failure instanceof DaybookException ? failure : null));
         }
     }
 }

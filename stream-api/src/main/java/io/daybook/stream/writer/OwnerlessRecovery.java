@@ -45,7 +45,7 @@ public final class OwnerlessRecovery {
             StreamMetadata stream, LedgerClient ledgers, UpkeepMutations mutations, CheckedClock clock, Loop loop) {
         Check.state(stream.owner() == null, "stream %s has an owner", stream.name());
         OwnerlessRecovery run = new OwnerlessRecovery(
-                new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream), stream);
+                new SegmentRecovery(null, ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream), stream);
         List<SegmentInfo> openSegments = stream.unended();
         return Async.forEach(loop, openSegments, 1, run::recover)
                 .thenApply(done -> mutations.endAbandoned(

@@ -6,12 +6,12 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerEntry;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.proto.ProducerEntry;
+import io.daybook.stream.source.SegmentSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
@@ -25,7 +25,7 @@ final class ProducerReplay {
     private static final int READ_ENTRIES_MAX = 1_000;
     private static final long READ_BYTES_MAX = 4 << 20;
 
-    private final LedgerReader reader;
+    private final SegmentSource reader;
     private final Loop loop;
     private final long last;
     private final ProducerTable table;
@@ -37,7 +37,7 @@ final class ProducerReplay {
      */
     private long coveredOffset;
 
-    private ProducerReplay(LedgerReader reader, Loop loop, CheckedClock clock, long last) {
+    private ProducerReplay(SegmentSource reader, Loop loop, CheckedClock clock, long last) {
         this.table = new ProducerTable(clock);
         this.reader = reader;
         this.loop = loop;
@@ -52,7 +52,7 @@ final class ProducerReplay {
      * @param last the id of that entry
      */
     static Promise<ProducerTable> read(
-            LedgerReader reader, Loop loop, CheckedClock clock, BatchHeader header, long last) {
+            SegmentSource reader, Loop loop, CheckedClock clock, BatchHeader header, long last) {
         long snapshot = header.snapshotEntry();
         ProducerReplay replay =
                 new ProducerReplay(reader, loop, clock, header.producersSinceSnapshot() ? last : snapshot);

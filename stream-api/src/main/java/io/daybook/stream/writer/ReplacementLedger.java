@@ -10,7 +10,6 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
@@ -23,6 +22,7 @@ import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.record.proto.SegmentOrigin;
+import io.daybook.stream.source.SegmentSource;
 import io.daybook.stream.writer.SegmentRecovery.Tail;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -90,7 +90,7 @@ final class ReplacementLedger {
     }
 
     /** Copies the batches with records among the entries {@code first} to {@code last}. */
-    Promise<Void> appendBatches(LedgerReader source, long first, long last) {
+    Promise<Void> appendBatches(SegmentSource source, long first, long last) {
         return scan.forEachEntry(source, first, last, () -> true, this::appendIfRecords);
     }
 
@@ -100,7 +100,7 @@ final class ReplacementLedger {
     }
 
     /** Reads the closed ledger back. Fails with Corrupt if it differs from what was written. */
-    Promise<Void> verify(LedgerReader reader) {
+    Promise<Void> verify(SegmentSource reader) {
         CRC32C read = new CRC32C();
         return scan.forEachEntry(reader, 0, entries - 1, () -> true, entry -> {
                     read.update(entry.payload().nioBuffer());

@@ -6,7 +6,6 @@ import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -14,6 +13,8 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
+import io.daybook.stream.source.SegmentSource;
+import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -22,7 +23,7 @@ import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads closed ledgers for a rewrite, at a limited rate. It never skips an entry. Confined to one loop. */
+/** Reads closed segments for a rewrite, at a limited rate. It never skips an entry. Confined to one loop. */
 public final class RewriteScan {
     private static final int READ_ENTRIES_MAX = 1_000;
     private static final long READ_BYTES_MAX = 4 << 20;
@@ -30,6 +31,7 @@ public final class RewriteScan {
     /** After decoding this much, the scan yields to the writers and readers that share its loop. */
     private static final int TURN_BYTES = 32 << 10;
 
+    private final SegmentSources sources;
     private final LedgerClient ledgers;
     private final LongFunction<Promise<Void>> pace;
     private final Loop loop;
@@ -40,7 +42,8 @@ public final class RewriteScan {
      *
      * @param pace is called with the size of each read, and completes when the scan may continue
      */
-    public RewriteScan(LedgerClient ledgers, LongFunction<Promise<Void>> pace, Loop loop) {
+    public RewriteScan(SegmentSources sources, LedgerClient ledgers, LongFunction<Promise<Void>> pace, Loop loop) {
+        this.sources = sources;
         this.ledgers = ledgers;
         this.pace = pace;
         this.loop = loop;
@@ -67,7 +70,7 @@ public final class RewriteScan {
                                 .thenCompose(done -> yieldAfter(header.bodyLengthUncompressed()));
             }
         };
-        return withReader(segment.ledger(), source -> forEachEntry(source, 1, segment.lastEntry(), wanted, decode))
+        return withReader(segment, source -> forEachEntry(source, 1, segment.lastEntry(), wanted, decode))
                 .thenRun(() -> {
                     if (wanted.getAsBoolean() && position.get() != segment.endOffset()) {
                         throw new StreamException.DataLost(
@@ -85,21 +88,37 @@ public final class RewriteScan {
         return Async.delay(loop, Duration.ZERO);
     }
 
-    <T extends @Nullable Object> Promise<T> withReader(LedgerId ledger, Function<LedgerReader, Promise<T>> use) {
-        return loop.adopt(ledgers.open(ledger, OpenOptions.DEFAULT.withLoop(loop)))
-                .thenCompose(reader ->
-                        Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
+    /** Lends all entries of a segment to {@code step}. */
+    public Promise<Void> forEachEntry(SegmentInfo segment, Function<LedgerEntry, Promise<Void>> step) {
+        return withReader(segment, source -> forEachEntry(source, 0, segment.lastEntry(), () -> true, step));
+    }
+
+    <T extends @Nullable Object> Promise<T> withReader(SegmentInfo segment, Function<SegmentSource, Promise<T>> use) {
+        return using(sources.open(segment, ledgers), use);
+    }
+
+    <T extends @Nullable Object> Promise<T> withReader(LedgerId ledger, Function<SegmentSource, Promise<T>> use) {
+        return using(
+                loop.adopt(ledgers.open(ledger, OpenOptions.DEFAULT.withLoop(loop)))
+                        .thenApply(SegmentSource::of),
+                use);
+    }
+
+    private <T extends @Nullable Object> Promise<T> using(
+            Promise<SegmentSource> opened, Function<SegmentSource, Promise<T>> use) {
+        return opened.thenCompose(
+                reader -> Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
     }
 
     /** Lends the entries {@code first} to {@code last} to {@code step}, while {@code wanted} is true. */
     Promise<Void> forEachEntry(
-            LedgerReader source,
+            SegmentSource source,
             long first,
             long last,
             BooleanSupplier wanted,
             Function<LedgerEntry, Promise<Void>> step) {
         AtomicLong next = new AtomicLong(first);
-        Iterable<LedgerReader> repeatedly = () -> Stream.generate(() -> source).iterator();
+        Iterable<SegmentSource> repeatedly = () -> Stream.generate(() -> source).iterator();
         return Async.forEachWhile(loop, repeatedly, 1, () -> next.get() <= last && wanted.getAsBoolean(), reader -> {
             int count = (int) Math.min(READ_ENTRIES_MAX, last - next.get() + 1);
             return loop.adopt(reader.readBatch(next.get(), count, READ_BYTES_MAX))

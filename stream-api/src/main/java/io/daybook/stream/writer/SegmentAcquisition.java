@@ -286,7 +286,7 @@ final class SegmentAcquisition {
     }
 
     private SegmentRecovery recovery(StreamMetadata metadata) {
-        return new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, metadata);
+        return new SegmentRecovery(store.store(), ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, metadata);
     }
 
     private static @Nullable StreamException refusal(StreamMetadata metadata) {

@@ -416,8 +416,11 @@ final class SegmentChain implements OwnerLease.Listener {
             onRefused(Objects.requireNonNull(env.mutations().ownerRefusal(latest)));
         } else if (current != null
                 && current.hasData()
-                && current.startOffset() < latest.stored().getCompaction().getRequestedOffset()) {
-            // Only closed segments are compacted.
+                && current.startOffset()
+                        < Math.max(
+                                latest.stored().getCompaction().getRequestedOffset(),
+                                latest.stored().getArchive().getRequestedOffset())) {
+            // Only closed segments are compacted and archived.
             current.requireRoll();
             considerRoll();
         }

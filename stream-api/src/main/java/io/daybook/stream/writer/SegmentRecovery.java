@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
@@ -16,10 +17,13 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.TailState;
+import io.daybook.stream.source.SegmentSource;
+import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,16 +47,25 @@ final class SegmentRecovery {
 
     private final LedgerClient ledgers;
     private final OpenOptions options;
+    private final SegmentSources sources;
     private final Loop loop;
     private final CheckedClock clock;
     private final StreamMetadata metadata;
     private final Deadline lostProducersDeadline;
 
-    SegmentRecovery(LedgerClient ledgers, OpenOptions options, Loop loop, CheckedClock clock, StreamMetadata metadata) {
+    /** @param store gives access to the copies of closed segments; null to read only ledgers */
+    SegmentRecovery(
+            @Nullable StreamMetadataStore store,
+            LedgerClient ledgers,
+            OpenOptions options,
+            Loop loop,
+            CheckedClock clock,
+            StreamMetadata metadata) {
         this.clock = clock;
         this.lostProducersDeadline = Deadline.after(clock, LOST_PRODUCERS_TIMEOUT);
         this.ledgers = ledgers;
         this.options = options;
+        this.sources = new SegmentSources(store, metadata.id(), loop);
         this.loop = loop;
         this.metadata = metadata;
     }
@@ -120,6 +133,11 @@ final class SegmentRecovery {
                             failure -> !(failure instanceof StreamException),
                             () -> tailAfter(last))
                     .recover(Exception.class, failure -> {
+                        if (failure instanceof ObjectStoreException
+                                || failure.getCause() instanceof ObjectStoreException) {
+                            // The producers are in the archive, and are not lost.
+                            throw new CompletionException(failure);
+                        }
                         LOG.warn(
                                 "stream {} forgets its producers, because segment {} is lost; a retried append may be stored twice",
                                 metadata.name(),
@@ -186,14 +204,14 @@ final class SegmentRecovery {
     }
 
     private Promise<Tail> tailAt(SegmentInfo segment, long entry) {
-        return loop.adopt(ledgers.open(segment.ledger(), options))
+        return sources.open(segment, ledgers)
                 .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(entry, entry))
                         .thenCompose(entries -> tailAt(segment, entry, entries, reader))
                         .whenComplete((tail, failure) -> reader.close()))
                 .recoverWith(LedgerException.class, failure -> loop.failed(translateFailure(segment, failure)));
     }
 
-    private Promise<Tail> tailAt(SegmentInfo segment, long entry, LedgerEntries entries, LedgerReader reader) {
+    private Promise<Tail> tailAt(SegmentInfo segment, long entry, LedgerEntries entries, SegmentSource reader) {
         try (entries;
                 RecordBatch batch = batch(entries, 0)) {
             BatchHeader header = batch.header();
@@ -284,7 +302,7 @@ final class SegmentRecovery {
                     startBytes,
                     state.maxEventTime());
             long sealed = sealedOffset;
-            return ProducerReplay.read(reader, loop, clock, header, lastEntry)
+            return ProducerReplay.read(SegmentSource.of(reader), loop, clock, header, lastEntry)
                     .thenApply(producers -> new RecoveredSegment(ending, new Tail(state, producers), sealed));
         }
     }

@@ -8,7 +8,6 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
@@ -22,6 +21,8 @@ import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.SparseBatchBuilder;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.record.proto.ReplacementLabel;
+import io.daybook.stream.source.SegmentSource;
+import io.daybook.stream.source.SegmentSources;
 import io.daybook.stream.writer.SegmentRecovery.Tail;
 import java.time.Duration;
 import java.util.function.Function;
@@ -83,7 +84,7 @@ public final class SegmentRewriter {
         this.segment = replacement.last();
         this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
-        this.scan = new RewriteScan(ledgers, pace, loop);
+        this.scan = new RewriteScan(new SegmentSources(metadataHandle.store(), stream.id(), loop), ledgers, pace, loop);
         this.firstTombstone = replacement::firstTombstone;
         this.clock = clock;
         this.loop = loop;
@@ -105,7 +106,7 @@ public final class SegmentRewriter {
     public Promise<StreamMetadata> keepNewest(long keepBytes, long gainBytesMin) {
         long lengthMax = segment.recordBytes() - keepBytes;
         return scan.withReader(
-                segment.ledger(),
+                segment,
                 source -> cutAfter(source, 0)
                         .thenCompose(start -> findCut(source, start, segment.lastEntry(), lengthMax))
                         .thenCompose(cut -> cut.length() < gainBytesMin
@@ -119,7 +120,7 @@ public final class SegmentRewriter {
 
     /** Copies all records of a run of closed segments, and completes with the stream's metadata. */
     public Promise<StreamMetadata> keepAll() {
-        return scan.withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
+        return scan.withReader(replacement.run().get(0), first -> cutAfter(first, 0))
                 .thenCompose(start -> tail().thenCompose(tail -> replace(
                         start.state(),
                         tail,
@@ -128,7 +129,7 @@ public final class SegmentRewriter {
                                 replacement.run(),
                                 1,
                                 each -> scan.withReader(
-                                        each.ledger(), source -> copy.appendBatches(source, 1, each.lastEntry()))))));
+                                        each, source -> copy.appendBatches(source, 1, each.lastEntry()))))));
     }
 
     /**
@@ -138,7 +139,7 @@ public final class SegmentRewriter {
      */
     public Promise<StreamMetadata> keepMatching(Predicate<RecordCursor> keep, LongSupplier keptTombstone) {
         firstTombstone = keptTombstone;
-        return scan.withReader(replacement.run().get(0).ledger(), first -> cutAfter(first, 0))
+        return scan.withReader(replacement.run().get(0), first -> cutAfter(first, 0))
                 .thenCompose(start ->
                         tail().thenCompose(tail -> replace(start.state(), tail, copy -> repack(keep, copy))));
     }
@@ -165,7 +166,7 @@ public final class SegmentRewriter {
     }
 
     private Promise<Tail> tail() {
-        SegmentRecovery recovery = new SegmentRecovery(ledgers, options, loop, clock, stream);
+        SegmentRecovery recovery = new SegmentRecovery(metadataHandle.store(), ledgers, options, loop, clock, stream);
         return recovery.tailAfter(segment)
                 .recoverWith(
                         StreamException.DataLost.class,
@@ -176,7 +177,7 @@ public final class SegmentRewriter {
      * Finds by binary search the last cut point between {@code best} and entry {@code end} that removes at most
      * {@code lengthMax} bytes.
      */
-    private Promise<Cut> findCut(LedgerReader source, Cut best, long end, long lengthMax) {
+    private Promise<Cut> findCut(SegmentSource source, Cut best, long end, long lengthMax) {
         if (end - best.entry() <= 1) {
             return loop.completed(best);
         }
@@ -187,7 +188,7 @@ public final class SegmentRewriter {
                         : findCut(source, best, middle, lengthMax));
     }
 
-    private Promise<Cut> cutAfter(LedgerReader source, long entry) {
+    private Promise<Cut> cutAfter(SegmentSource source, long entry) {
         return loop.adopt(source.read(entry, entry)).thenApply(entries -> {
             try (entries) {
                 LedgerEntry read = entries.entries().get(0);

@@ -22,7 +22,7 @@ public final class TailCheck {
 
     /**
      * Runs the check, and completes with a description of each problem. Only a writable stream whose last segment is
-     * closed is checked.
+     * closed, and has no copy in the archive, is checked.
      */
     public static Promise<List<String>> run(
             StreamMetadata stream, LedgerClient ledgers, CheckedClock clock, Loop loop) {
@@ -31,11 +31,12 @@ public final class TailCheck {
                 || !stream.unended().isEmpty()
                 || last == null
                 || last.state() != SegmentInfo.State.CLOSED
-                || last.lastEntry() < 0) {
+                || last.lastEntry() < 0
+                || last.copy() != null) {
             return loop.completed(List.of());
         }
         SegmentRecovery recovery =
-                new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream);
+                new SegmentRecovery(null, ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream);
         return Async.on(
                 loop,
                 () -> recovery.tailAfter(last)

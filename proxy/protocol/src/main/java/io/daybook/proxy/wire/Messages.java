@@ -30,6 +30,7 @@ import io.daybook.proxy.proto.TxidsResponse;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CompactionStatus;
@@ -691,7 +692,8 @@ public final class Messages {
                     config.getFenceRequired(),
                     config.getEventTimes(),
                     config.getProperties().getValuesMap(),
-                    config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF);
+                    config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF,
+                    ArchivePolicy.OFF);
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

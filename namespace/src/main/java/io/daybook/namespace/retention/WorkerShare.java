@@ -10,38 +10,43 @@ import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Follows which streams one worker has to compact. It reports each stream of a bucket that the worker gains, and all its
+ * Follows which streams one worker has to compact or to archive. It reports each stream of a bucket that the worker gains, and all its
  * streams if changes may have been missed. Otherwise it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
-final class CompactionShare {
+final class WorkerShare {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Rewrites rewrites;
+    private final StreamFeature feature;
+    private Consumer<NamespacePolicy> onPolicy = policy -> {};
     private final Function<StreamId, Promise<Void>> visit;
     private final Loop loop;
     private final PeriodicTask sweeps;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
     private Set<String> swept = new TreeSet<>();
     private BooleanSupplier followsChanges = () -> false;
-    // Empty unless the namespace permits compaction.
+    // Empty unless the namespace permits the feature.
     private List<String> workers = List.of();
     private boolean outdated = true;
 
-    CompactionShare(
+    WorkerShare(
             MetaStore store,
             NamespaceLayout layout,
             Rewrites rewrites,
+            StreamFeature feature,
             Duration interval,
             Function<StreamId, Promise<Void>> visit,
             Loop loop) {
@@ -49,12 +54,18 @@ final class CompactionShare {
         this.layout = layout;
         this.rewrites = rewrites;
         this.visit = visit;
+        this.feature = feature;
         this.loop = loop;
-        this.sweeps =
-                new PeriodicTask(loop, "the search for compacted streams in " + layout.root(), interval, this::sweep);
+        this.sweeps = new PeriodicTask(
+                loop,
+                "the search for streams with the feature %s in %s".formatted(feature.label(), layout.root()),
+                interval,
+                this::sweep);
     }
 
-    void start(NamespaceEvents events) {
+    /** @param listener receives the policy of the namespace, and again after each change */
+    void start(NamespaceEvents events, Consumer<NamespacePolicy> listener) {
+        onPolicy = listener;
         followsChanges = events::isComplete;
         watches.add(store.watch(layout.workers(), this::refresh, loop));
         watches.add(store.watch(layout.config(), this::refresh, loop));
@@ -90,9 +101,12 @@ final class CompactionShare {
         NamespaceFeatures features = new NamespaceFeatures(store, layout, loop);
         // No further event would correct a stale result, and the streams of a dead worker would then stay without one.
         return store.getLinearizable(layout.workers(), loop)
-                .thenCompose(synced -> features.isEnabled(StreamFeature.COMPACTION))
-                .thenCompose(enabled ->
-                        enabled ? features.workersWith(StreamFeature.COMPACTION) : loop.completed(List.<String>of()))
+                .thenCompose(synced -> features.policy())
+                .thenApply(policy -> {
+                    onPolicy.accept(policy);
+                    return policy.getFeaturesList().contains(feature.stored());
+                })
+                .thenCompose(enabled -> enabled ? features.workersWith(feature) : loop.completed(List.<String>of()))
                 .thenCompose(current -> {
                     workers = current;
                     swept.removeIf(bucket -> !rewrites.owns(bucket, current));

@@ -1,0 +1,220 @@
+package io.daybook.namespace.archive;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.ObjectStore;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveConfig;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.ArchiveBlock;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.metadata.proto.SegmentLocation;
+import io.daybook.stream.metadata.proto.SegmentState;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.metadata.proto.StreamState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Describes streams from the archive alone. Confined to the archive's loop; promises fail as the reads of {@link Archive} do. */
+public record ArchiveCatalog(Archive archive) {
+    private static final Pattern INFO_KEY = Pattern.compile(ArchiveFormat.STREAMS + "([0-9a-f]{16})/info");
+    private static final int PARALLELISM = 16;
+
+    /**
+     * A copy with a valid index.
+     *
+     * @param segment the segment as an evicted one
+     * @param head a lower bound of the stream's head
+     * @param complete whether all its objects are listed with their full size
+     */
+    public record Copy(SegmentInfo segment, long head, boolean complete, long writtenMillis) {}
+
+    /** @param damaged the reason for each copy whose index exists, but is invalid */
+    public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {}
+
+    /** What a listing shows of one copy. */
+    private static final class Listed {
+        long dataBytes;
+        ObjectStore.@Nullable Item index;
+    }
+
+    /** Opens the archive at a normalized location for reading. Fails with NotFound if there is none. The caller must close it. */
+    public static Promise<Archive> open(String uri, ArchiveConfig config, Loop loop) {
+        ArchiveLocation.Builder location =
+                ArchiveLocation.newBuilder().setUri(uri).setReadOnly(true);
+        Archive unidentified = Archive.at(location.build(), config, loop);
+        return Async.on(loop, unidentified::generations)
+                .whenComplete((names, failure) -> unidentified.close())
+                .thenApply(names -> {
+                    if (names.isEmpty()) {
+                        throw new StreamException.NotFound(
+                                "%s is not an archive; use the location that 'daybook archive init' was given"
+                                        .formatted(uri));
+                    }
+                    return Archive.at(
+                            location.setGeneration(names.get(names.size() - 1)).build(), config, loop);
+                });
+    }
+
+    /** Lists the streams that have an {@code info}, including deleted ones. */
+    public Promise<List<StreamId>> streams() {
+        SortedSet<String> ids = new TreeSet<>();
+        return list(ArchiveFormat.STREAMS, item -> {
+                    Matcher matcher = INFO_KEY.matcher(item.key());
+                    if (matcher.matches()) {
+                        ids.add(matcher.group(1));
+                    }
+                })
+                .thenApply(done -> ids.stream().map(StreamId::parse).toList());
+    }
+
+    public Promise<ArchiveStreamInfo> info(StreamId stream) {
+        return archive.read(ArchiveFormat.infoKey(stream), ArchiveStreamInfo.parser());
+    }
+
+    /** Reads the indexes of the {@code wanted} copies of a stream. */
+    public Promise<Copies> copies(StreamId stream, Predicate<String> wanted) {
+        String prefix = ArchiveFormat.streamPrefix(stream);
+        SortedMap<String, Listed> listed = new TreeMap<>();
+        Copies found = new Copies(new ArrayList<>(), new TreeMap<>());
+        return list(prefix, item -> {
+                    String[] names = item.key().substring(prefix.length()).split("/", -1);
+                    if (names.length == 2 && wanted.test(names[0])) {
+                        Listed copy = listed.computeIfAbsent(names[0], name -> new Listed());
+                        if (names[1].equals(ArchiveFormat.INDEX)) {
+                            copy.index = item;
+                        } else {
+                            copy.dataBytes += item.bytes() - ArchiveFormat.HEADER_BYTES;
+                        }
+                    }
+                })
+                .thenCompose(done -> Async.forEach(
+                        archive.loop(),
+                        listed.entrySet(),
+                        PARALLELISM,
+                        copy -> examine(stream, copy.getKey(), copy.getValue(), found)))
+                .thenApply(done -> found);
+    }
+
+    private Promise<Void> examine(StreamId stream, String copy, Listed listed, Copies found) {
+        ObjectStore.Item item = listed.index;
+        return item == null
+                ? archive.loop().completed(null)
+                : archive.readIndex(stream, copy)
+                        .thenAccept(index -> found.valid()
+                                .add(new Copy(
+                                        StreamMetadataFormat.segment(index.getSegment())
+                                                .storedIn(copy, true),
+                                        index.getHead(),
+                                        listed.dataBytes
+                                                >= index.getBlocksList().stream()
+                                                        .mapToLong(ArchiveBlock::getLength)
+                                                        .sum(),
+                                        item.modifiedMillis())))
+                        .recover(StreamException.DataLost.class, deletedMeanwhile -> null)
+                        .recover(StreamException.Corrupt.class, damage -> {
+                            found.damaged().put(copy, String.valueOf(damage.getMessage()));
+                            return null;
+                        });
+    }
+
+    private Promise<Void> list(String prefix, Consumer<ObjectStore.Item> consumer) {
+        return archive.checkIdentity()
+                .thenCompose(right -> archive.forEachPage(prefix, page -> {
+                    page.forEach(consumer);
+                    return true;
+                }))
+                .thenCompose(done -> archive.checkIdentity())
+                .thenRun(() -> {});
+    }
+
+    /**
+     * Builds the metadata of a stream. Copies are chosen by descending version, and offsets between them become LOST segments. The stream is
+     * sealed only if the copies reach its end. The {@code info} must have been read after the copies, because it is written before deletions.
+     */
+    public static StreamMetadata metadata(ArchiveStreamInfo info, List<Copy> copies) {
+        StreamRecord.Builder stream = info.getStream().toBuilder();
+        long head = copies.stream().mapToLong(Copy::head).reduce(stream.getHead(), Math::max);
+        long end = head;
+        long seq = 0;
+        for (SegmentInfo segment : choose(copies, head)) {
+            if (segment.startOffset() > end) {
+                stream.addSegments(SegmentDescriptor.newBuilder()
+                        .setSeq(segment.firstSeq() - 1)
+                        .setState(SegmentState.SEGMENT_LOST)
+                        .setLocation(SegmentLocation.EVICTED)
+                        .setStartOffset(end)
+                        .setEndOffset(segment.startOffset())
+                        .setMaxTimestamp(segment.startTimestamp()));
+            }
+            stream.addSegments(StreamMetadataFormat.descriptor(segment, SegmentDescriptor.getDefaultInstance()));
+            stream.getTailBuilder()
+                    .setTimestamp(segment.maxTimestamp())
+                    .setTxid(segment.maxTxid())
+                    .setMaxEventTime(segment.maxEventTime());
+            end = segment.endOffset();
+            seq = segment.seq();
+        }
+        if (stream.getSegmentsCount() == 0) {
+            // Only a segment tells where the stream ends.
+            stream.addSegments(SegmentDescriptor.newBuilder()
+                    .setState(SegmentState.SEGMENT_CLOSED)
+                    .setLocation(SegmentLocation.EVICTED)
+                    .setStartOffset(end)
+                    .setEndOffset(end));
+        }
+        stream.setHead(head).setNextSeq(seq + 1).getTailBuilder().setNextOffset(end);
+        if (stream.getState() == StreamState.SEALED && stream.getSealedOffset() != end) {
+            stream.setState(StreamState.ACTIVE).clearSealedOffset();
+        }
+        return StreamMetadataFormat.decode(stream.build(), List.of());
+    }
+
+    private static Collection<SegmentInfo> choose(List<Copy> copies, long head) {
+        Comparator<Copy> preference = Comparator.comparing(Copy::complete)
+                .thenComparingLong(copy -> copy.segment().lineage().version())
+                .thenComparingLong(copy -> copy.segment().epoch())
+                .thenComparingLong(Copy::writtenMillis);
+        NavigableMap<Long, SegmentInfo> chosen = new TreeMap<>();
+        copies.stream()
+                .sorted(preference.reversed())
+                .map(Copy::segment)
+                .filter(segment -> segment.endOffset() > head)
+                .forEach(segment -> {
+                    Map.Entry<Long, SegmentInfo> before = chosen.lowerEntry(segment.seq());
+                    Map.Entry<Long, SegmentInfo> after = chosen.ceilingEntry(segment.seq());
+                    if ((before == null || precedes(before.getValue(), segment))
+                            && (after == null || precedes(segment, after.getValue()))) {
+                        chosen.put(segment.seq(), segment);
+                    }
+                });
+        return chosen.values();
+    }
+
+    /** Missing offsets need a segment number of their own. */
+    private static boolean precedes(SegmentInfo first, SegmentInfo second) {
+        return first.endOffset() <= second.startOffset()
+                && first.seq() + (first.endOffset() < second.startOffset() ? 1 : 0) < second.firstSeq();
+    }
+}

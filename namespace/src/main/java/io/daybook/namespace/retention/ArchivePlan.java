@@ -1,0 +1,205 @@
+package io.daybook.namespace.retention;
+
+import com.google.protobuf.MessageLite;
+import io.daybook.base.config.DataSize;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.metadata.ArchiveMutations;
+import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import io.daybook.stream.metadata.proto.CursorRecord;
+import io.daybook.stream.metadata.proto.GarbageCopy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Decides what the archiving of a stream has to do. All decisions are pure functions.
+ *
+ * @param nowMillis a lower bound of the current time
+ */
+record ArchivePlan(
+        StreamMetadata stream, SortedMap<String, CursorRecord> cursors, JanitorConfig config, long nowMillis) {
+    static final Duration INFO_INTERVAL = Duration.ofMinutes(15);
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** A stored time that is this much too far in the future comes from a wrong clock, and delays nothing. */
+    private static final long FUTURE_TOLERANCE_MILLIS = Duration.ofMinutes(1).toMillis();
+
+    ArchiveRecord state() {
+        return stream.stored().getArchive();
+    }
+
+    boolean isDeleted() {
+        return stream.state() == StreamMetadata.LifeState.DELETING;
+    }
+
+    /** Returns whether there is anything to write to the store or to the metadata. */
+    boolean isTurnDue() {
+        return needsStore() || !state().getFailure().isEmpty() || isRequestServed() || hasUnfinishedCopy();
+    }
+
+    boolean needsStore() {
+        return isInfoDue()
+                || isPurgeDue()
+                || !toCopy().isEmpty()
+                || !toEvict().isEmpty()
+                || !toDelete().isEmpty();
+    }
+
+    boolean hasUnfinishedCopy() {
+        return !isDeleted() && !state().getPendingCopy().isEmpty();
+    }
+
+    boolean isRequestServed() {
+        return state().hasRequestedOffset()
+                && !isInfoDue()
+                && (state().getRequestedOffset() <= stream.endOfEnded()
+                        || stream.unended().isEmpty())
+                && Stream.concat(toCopy().stream(), toEvict().stream())
+                        .noneMatch(segment -> segment.startOffset() < state().getRequestedOffset());
+    }
+
+    List<SegmentInfo> toCopy() {
+        return isDeleted() || !stream.config().archive().enabled() ? List.of() : ArchiveState.uncopied(stream);
+    }
+
+    List<SegmentInfo> toEvict() {
+        DataSize sizeMax = stream.config().archive().keepLocalSize();
+        long localBytes = stream.segments().stream()
+                .filter(segment -> !segment.evicted() && ArchiveState.isRetained(stream, segment))
+                .mapToLong(SegmentInfo::bytes)
+                .sum();
+        List<SegmentInfo> due = new ArrayList<>();
+        for (SegmentInfo segment : isDeleted() ? List.<SegmentInfo>of() : ArchiveMutations.evictable(stream)) {
+            localBytes -= segment.bytes();
+            if (evictionMillis(segment) <= nowMillis || (sizeMax != null && localBytes >= sizeMax.bytes())) {
+                due.add(segment);
+            }
+        }
+        return due;
+    }
+
+    /** The janitor supplies a missing append time, and corrects one in the future. */
+    private long evictionMillis(SegmentInfo segment) {
+        Duration keepLocal = stream.config().archive().keepLocal();
+        if (keepLocal == null || segment.appendedByMillis() == 0) {
+            return NEVER;
+        }
+        return keepLocal.isZero() ? nowMillis : segment.appendedByMillis() + keepLocal.toMillis();
+    }
+
+    /** A replaced copy stays until its replacement is copied, so that the archive alone never has a gap. */
+    List<GarbageCopy> toDelete() {
+        if (isDeleted() || state().getGarbageCount() == 0) {
+            return List.of();
+        }
+        long copied = stream.config().archive().enabled() && !toCopy().isEmpty()
+                ? ArchiveState.copiedOffset(stream)
+                : Long.MAX_VALUE;
+        Set<String> used = stream.segments().stream()
+                .map(SegmentInfo::copy)
+                .filter(Objects::nonNull)
+                .collect(Collectors.toSet());
+        return state().getGarbageList().stream()
+                .filter(garbage -> garbage.getEndOffset() <= copied
+                        && deletionMillis(garbage) <= nowMillis
+                        && !used.contains(garbage.getCopy()))
+                .toList();
+    }
+
+    private long deletionMillis(GarbageCopy garbage) {
+        Duration delayMax = config.readGrace().plus(config.fencedDeleteDelay());
+        return after(garbage.getNotBeforeMs() - delayMax.toMillis(), delayMax);
+    }
+
+    boolean isPurgeDue() {
+        return purgeMillis() <= nowMillis;
+    }
+
+    private long purgeMillis() {
+        return isDeleted() && isInfoCurrent() ? after(state().getInfoMs(), config.readGrace()) : NEVER;
+    }
+
+    /** A full store accepts no {@code info} until something is deleted. */
+    boolean mayDeleteWithoutInfo() {
+        return !state().getFailure().isEmpty() && state().getFailingSinceMs() + INFO_INTERVAL.toMillis() <= nowMillis;
+    }
+
+    // ---- the info object
+
+    ArchiveStreamInfo info() {
+        return cursorsPart().toBuilder().setStream(ArchiveState.summary(stream)).build();
+    }
+
+    private ArchiveStreamInfo cursorsPart() {
+        ArchiveStreamInfo.Builder info = ArchiveStreamInfo.newBuilder();
+        // Without its lease, which changes even while the consumer is idle.
+        cursors.forEach((name, cursor) -> info.putCursors(
+                name,
+                CursorRecord.newBuilder()
+                        .setOffset(cursor.getOffset())
+                        .setAttributes(cursor.getAttributes())
+                        .setKept(cursor.getKept())
+                        .build()));
+        return info.build();
+    }
+
+    long infoDigest() {
+        return digest(ArchiveState.summary(stream));
+    }
+
+    long cursorsDigest() {
+        return digest(cursorsPart());
+    }
+
+    private static long digest(MessageLite message) {
+        return ProducerSequence.idOf("digest " + Base64.getEncoder().encodeToString(message.toByteArray()));
+    }
+
+    /** Returns whether the archive has the stream's name, settings, head and state. */
+    boolean isInfoCurrent() {
+        return state().getInfoDigest() == infoDigest();
+    }
+
+    boolean isInfoDue() {
+        return infoMillis() <= nowMillis
+                || (!isInfoCurrent()
+                        && (state().getInfoDigest() == 0
+                                || isDeleted()
+                                || !toDelete().isEmpty()
+                                || !toEvict().isEmpty()));
+    }
+
+    private long infoMillis() {
+        return isInfoCurrent() && state().getCursorsDigest() == cursorsDigest()
+                ? NEVER
+                : after(state().getInfoMs(), INFO_INTERVAL);
+    }
+
+    private long after(long startMillis, Duration delay) {
+        return startMillis > nowMillis + FUTURE_TOLERANCE_MILLIS ? nowMillis : startMillis + delay.toMillis();
+    }
+
+    /** Returns the next time at which the plan changes by itself, or {@link Long#MAX_VALUE}. */
+    long nextChangeMillis() {
+        return Stream.of(
+                        LongStream.of(infoMillis(), purgeMillis()),
+                        ArchiveMutations.evictable(stream).stream().mapToLong(this::evictionMillis),
+                        state().getGarbageList().stream().mapToLong(this::deletionMillis))
+                .flatMapToLong(times -> times)
+                .filter(millis -> millis > nowMillis)
+                .min()
+                .orElse(NEVER);
+    }
+}

@@ -1,0 +1,320 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.audit.Deletions;
+import io.daybook.base.error.DaybookException;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.Entropy;
+import io.daybook.base.seam.ObjectStore;
+import io.daybook.base.time.CheckedClock;
+import io.daybook.base.time.Deadline;
+import io.daybook.ledger.LedgerException;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.archive.CopyWriter;
+import io.daybook.stream.metadata.ArchiveMutations;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.proto.GarbageCopy;
+import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A limited amount of the work in a stream's {@link ArchivePlan}: it writes the {@code info}, deletes, copies and evicts. A failed step does not
+ * stop the others, because a full store still deletes, and one that refuses deletions may still accept copies.
+ *
+ * <p>Thread safety: confined to the worker's loop, which is also that of the archive.
+ */
+final class ArchiveTurn {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiveTurn.class);
+
+    /** After this time, a step starts no further segment, so that other streams get their turn. */
+    private static final Duration STEP_TIME = Duration.ofSeconds(5);
+
+    private static final int PURGED_COPIES_MAX = 100;
+
+    /** Reading back puts no load on the bookies, so it counts less against the worker's rate. */
+    private static final int VERIFICATION_DISCOUNT = 8;
+
+    private final Archive archive;
+    private final Rewrites rewrites;
+    private final StreamMetadataHandle handle;
+    private final BooleanSupplier wanted;
+    private final CheckedClock clock;
+    private final Entropy entropy;
+    private final Loop loop;
+    private final StreamId id;
+
+    /** The info is written from this plan, so only its garbage may be deleted. */
+    private final ArchivePlan initial;
+
+    private ArchivePlan plan;
+    private @Nullable Exception firstFailure;
+
+    /** If a restore may have invalidated {@code plan}, {@code handle} must refuse changes and {@code wanted} must return false. */
+    ArchiveTurn(
+            Archive archive,
+            Rewrites rewrites,
+            StreamMetadataHandle handle,
+            ArchivePlan plan,
+            BooleanSupplier wanted,
+            CheckedClock clock,
+            Entropy entropy) {
+        this.archive = archive;
+        this.rewrites = rewrites;
+        this.handle = handle;
+        this.plan = plan;
+        this.initial = plan;
+        this.wanted = wanted;
+        this.clock = clock;
+        this.entropy = entropy;
+        this.loop = archive.loop();
+        this.id = plan.stream().id();
+    }
+
+    /** Fails with the first failure of a step. */
+    Promise<Void> run() {
+        List<Supplier<Promise<Void>>> steps =
+                List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
+        return (plan.hasUnfinishedCopy()
+                        ? change(ArchiveMutations.cancelCopy(plan.state().getPendingCopy(), afterGrace()))
+                        : loop.<Void>completed(null))
+                .thenCompose(cancelled -> plan.needsStore()
+                        ? archive.checkOwnership()
+                                .thenCompose(owned -> Async.forEachWhile(loop, steps, 1, wanted, this::attempt))
+                        : loop.completed(null))
+                .thenCompose(done ->
+                        firstFailure != null ? loop.failed(firstFailure) : change(ArchiveMutations.clearFailure()))
+                .thenCompose(done -> plan.isRequestServed()
+                        ? change(ArchiveMutations.endRequest(plan.state().getRequestedOffset()))
+                        : loop.completed(null));
+    }
+
+    private Promise<Void> attempt(Supplier<Promise<Void>> step) {
+        return Async.on(loop, step).recover(DaybookException.class, failure -> {
+            firstFailure = firstFailure == null ? failure : firstFailure;
+            return null;
+        });
+    }
+
+    private Promise<Void> writeInfo() {
+
+        return !initial.isInfoDue()
+                ? loop.completed(null)
+                : archive.write(ArchiveFormat.infoKey(id), initial.info())
+                        .thenCompose(done -> archive.checkOwnership())
+                        .thenCompose(owned -> change(ArchiveMutations.infoWritten(
+                                initial.infoDigest(), initial.cursorsDigest(), clock.earliestMillis())));
+    }
+
+    // ---- copying
+
+    private Promise<Void> copySegments() {
+        if (plan.toCopy().isEmpty() || plan.state().getInfoDigest() == 0) {
+            return loop.completed(null);
+        }
+        if (!ArchiveMutations.canBeginCopy(plan.stream())) {
+            throw new StreamException.LimitExceeded(
+                    "too many unfinished copies are waiting to be deleted from the archive");
+        }
+        // A replacement may have put another segment first.
+        return forEachInTime(
+                plan.toCopy(), segment -> plan.toCopy().indexOf(segment) == 0 ? copy(segment) : loop.completed(null));
+    }
+
+    /** A copy that is not committed stays in the slot, and the next turn cancels it. */
+    private Promise<Void> copy(SegmentInfo segment) {
+        String copy = ArchiveFormat.newId(entropy);
+        return change(ArchiveMutations.beginCopy(copy)).thenCompose(begun -> {
+            if (!plan.state().getPendingCopy().equals(copy)) {
+                return loop.completed(null);
+            }
+            CopyWriter writer = new CopyWriter(
+                    archive,
+                    id,
+                    copy,
+                    StreamMetadataFormat.descriptor(segment, SegmentDescriptor.getDefaultInstance())
+                            .build(),
+                    plan.stream().head());
+            return rewrites.scan(id, this::pace)
+                    .forEachEntry(segment, writer::add)
+                    .thenCompose(added -> writer.finish(this::paceVerification))
+                    .thenCompose(written -> archive.checkOwnership())
+                    // The store may have been another one until that check.
+                    .thenCompose(owned -> archive.readIndex(id, copy))
+                    .thenCompose(index -> change(ArchiveMutations.commitCopy(segment, copy)))
+                    .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
+                    .recoverWith(LedgerException.class, failure -> failUnlessRemoved(segment, failure));
+        });
+    }
+
+    private Promise<Void> failUnlessRemoved(SegmentInfo segment, LedgerException failure) {
+        return rewrites.read(handle).thenAccept(latest -> {
+            update(latest);
+            if (plan.toCopy().contains(segment)) {
+                throw new StreamException.ReadStalled(
+                        "cannot read %s from the bookies: %s".formatted(segment, failure.getMessage()), failure);
+            }
+        });
+    }
+
+    // ---- eviction
+
+    private Promise<Void> evictSegments() {
+        // A restore learns of the seal from the info once the last ledger is gone.
+        boolean sealKnown = plan.stream().state() != StreamMetadata.LifeState.SEALED || plan.isInfoCurrent();
+        return forEachInTime(
+                sealKnown ? plan.toEvict() : List.of(),
+                segment -> !plan.toEvict().contains(segment)
+                        ? loop.completed(null)
+                        : rewrites.<Void>keepingTimes(
+                                handle,
+                                plan.stream(),
+                                List.of(segment),
+                                () -> evict(segment),
+                                dated -> {
+                                    update(dated);
+                                    return loop.completed(null);
+                                },
+                                null));
+    }
+
+    private Promise<Void> evict(SegmentInfo segment) {
+        ArchivePolicy policy = plan.stream().config().archive();
+        return archive.isIntact(id, Objects.requireNonNull(segment.copy()), this::paceVerification)
+                .thenCompose(intact -> archive.checkOwnership()
+                        .thenCompose(owned -> intact
+                                ? change(ArchiveMutations.evict(
+                                        segment, policy, plan.config().mutations(), clock.latestMillis()))
+                                : discard(segment)))
+                .thenRun(() -> {
+                    if (plan.stream().segments().contains(segment.storedIn(segment.copy(), true))) {
+                        Deletions.LOG.info(
+                                "evicted {} of stream {} from the bookies: it is in the archive stream={}",
+                                segment,
+                                plan.stream().name(),
+                                id);
+                    }
+                });
+    }
+
+    private Promise<Void> discard(SegmentInfo segment) {
+        return change(ArchiveMutations.discardCopy(segment, afterGrace())).thenRun(() -> {
+            if (plan.stream().segments().contains(segment)) {
+                throw new StreamException.Corrupt(
+                        "the copy of %s is damaged, and is made again once other copies have been deleted"
+                                .formatted(segment),
+                        null);
+            }
+        });
+    }
+
+    // ---- deletion
+
+    private Promise<Void> deleteGarbage() {
+        boolean mayDeleteRecords = initial.isInfoCurrent() || firstFailure == null || plan.mayDeleteWithoutInfo();
+        Set<String> deleted = new TreeSet<>();
+        List<String> due = initial.toDelete().stream()
+                .filter(garbage -> mayDeleteRecords || garbage.getEndOffset() == 0)
+                .map(GarbageCopy::getCopy)
+                .toList();
+        return attempt(() -> forEachInTime(
+                        due,
+                        copy -> delete(copy, "it is truncated, replaced or unfinished")
+                                .thenRun(() -> deleted.add(copy))))
+                .thenCompose(done -> change(ArchiveMutations.collected(deleted)));
+    }
+
+    /** Deletes some copies of a deleted stream, including unlisted ones. Once none is left, deletes the {@code info}. */
+    private Promise<Void> purge() {
+        if (!plan.isPurgeDue() && !(plan.isDeleted() && firstFailure != null && plan.mayDeleteWithoutInfo())) {
+            return loop.completed(null);
+        }
+        String prefix = ArchiveFormat.streamPrefix(id);
+        Set<String> copies = new TreeSet<>();
+        return archive.forEachPage(prefix, page -> {
+                    page.stream()
+                            .map(item -> item.key().substring(prefix.length()))
+                            .filter(name -> name.contains("/"))
+                            .forEach(name -> copies.add(name.substring(0, name.indexOf('/'))));
+                    return copies.size() < PURGED_COPIES_MAX;
+                })
+                .thenCompose(listed -> copies.isEmpty()
+                        ? archive.deleteAll(List.of(ArchiveFormat.infoKey(id)), wanted)
+                                .thenCompose(done -> archive.list(prefix))
+                                .thenCompose(rest -> rest.isEmpty()
+                                        ? archive.checkOwnership()
+                                                .thenCompose(owned -> change(ArchiveMutations.purged()))
+                                        : archive.deleteAll(
+                                                rest.stream()
+                                                        .map(ObjectStore.Item::key)
+                                                        .toList(),
+                                                wanted))
+                        : forEachInTime(copies, copy -> delete(copy, "the stream was deleted")));
+    }
+
+    private Promise<Void> delete(String copy, String reason) {
+        return archive.deleteCopy(id, copy, wanted)
+                .thenRun(this::checkWanted)
+                .thenRun(() -> Deletions.LOG.info(
+                        "deleted copy {} of stream {} from the archive: {} stream={}",
+                        copy,
+                        plan.stream().name(),
+                        reason,
+                        id));
+    }
+
+    // ---- helpers
+
+    private <T> Promise<Void> forEachInTime(Iterable<T> items, Function<T, Promise<Void>> step) {
+        Deadline end = Deadline.after(loop.clock(), STEP_TIME);
+        return Async.forEachWhile(loop, items, 1, () -> wanted.getAsBoolean() && !end.expired(loop.clock()), step);
+    }
+
+    private Promise<Void> pace(long bytes) {
+        return rewrites.pace(bytes).thenRun(this::checkWanted);
+    }
+
+    private Promise<Void> paceVerification(long bytes) {
+        return pace(bytes / VERIFICATION_DISCOUNT);
+    }
+
+    private void checkWanted() {
+        if (!wanted.getAsBoolean()) {
+            throw new StreamException.Closed(
+                    StreamException.Outcome.NOT_APPLIED,
+                    "the worker has stopped, or has lost its session or the stream");
+        }
+    }
+
+    private long afterGrace() {
+        return clock.latestMillis() + plan.config().readGrace().toMillis();
+    }
+
+    private Promise<Void> change(Mutation mutation) {
+        return mutation.done(plan.stream())
+                ? loop.completed(null)
+                : rewrites.change(handle, mutation).thenAccept(this::update);
+    }
+
+    private void update(StreamMetadata latest) {
+        plan = new ArchivePlan(latest, plan.cursors(), plan.config(), clock.earliestMillis());
+    }
+}

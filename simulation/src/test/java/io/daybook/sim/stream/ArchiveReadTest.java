@@ -1,0 +1,142 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.Gap;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.reader.ReaderConfig;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What readers get from evicted segments. */
+class ArchiveReadTest extends ArchiveFixture {
+    /** Evicts a segment of five blocks, with two records each. */
+    private void evictBlocks() {
+        create(CONFIG);
+        segment(10, 400_000);
+        segments(1);
+        run(1);
+    }
+
+    @Test
+    void aSeekReadsTheIndexAndOneBlock() {
+        evictBlocks();
+        long requests = store.requests();
+        assertThat(seek(StartPosition.txid(45))).isEqualTo(5);
+        assertThat(store.requests() - requests).isLessThanOrEqualTo(3);
+        for (ReadRecord record : world.readAll(namespace, "s")) {
+            assertThat(seek(StartPosition.txid(record.txid()))).isEqualTo(record.offset());
+            assertThat(seek(StartPosition.eventTime(record.txid() + 1))).isEqualTo(record.offset() + 1);
+            assertThat(seek(StartPosition.time(Instant.ofEpochMilli(record.timestamp()))))
+                    .isEqualTo(record.offset());
+        }
+        assertThat(offsets(world.await(stream.openReader(StartPosition.offset(7)))))
+                .isEqualTo(offsetsFrom(7));
+    }
+
+    private long seek(StartPosition position) {
+        try (StreamReader reader = world.await(stream.openReader(position))) {
+            return reader.offset();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"unavailable", "denied", "wrong", "hung"})
+    void anUnusableStoreStallsEvenAReaderThatSkipsLosses(String fault) {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        store.unavailable(fault.equals("unavailable"));
+        store.denied(fault.equals("denied"));
+        store.wrong(fault.equals("wrong"));
+        store.delay(fault.equals("hung") ? Duration.ofSeconds(150) : Duration.ZERO);
+        StreamReader reader = reader(ReaderOptions.skipping(Gap.Reason.LOST, Gap.Reason.CORRUPT));
+        assertThatThrownBy(() -> offsets(reader)).isInstanceOf(StreamException.ReadStalled.class);
+        store.heal();
+        run(1);
+        assertThat(offsets(reader)).isEqualTo(offsetsFrom(0));
+    }
+
+    @Test
+    void damageCostsOnlyItsBlock() {
+        evictBlocks();
+        store.damage(key(0, "0"), 2_000_000);
+        assertThatThrownBy(() -> offsets(reader(HOLES))).isInstanceOf(StreamException.Corrupt.class);
+        assertThat(offsets(reader(ReaderOptions.skipping(Gap.Reason.CORRUPT))))
+                .hasSize(11)
+                .doesNotContain(4L, 5L);
+    }
+
+    @Test
+    void aMissingObjectIsALossThatCanBeSkippedOrGivenUp() {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        assertThatThrownBy(() -> world.await(namespace.forceClose("s", 1))).hasMessageContaining("intact copy");
+        store.remove(key(0, "index"));
+        assertThatThrownBy(() -> offsets(reader(HOLES)))
+                .isInstanceOf(StreamException.DataLost.class)
+                .hasMessageContaining("missing from the archive");
+        assertThat(offsets(reader(ReaderOptions.skipping(Gap.Reason.LOST)))).isEqualTo(offsetsFrom(3));
+        assertThat(world.await(namespace.forceClose("s", 1)).segments().get(0).state())
+                .isEqualTo("LOST");
+    }
+
+    @Test
+    void readersAndTheNextOwnerUseTheCopyOfALostLedger() {
+        create(CONFIG);
+        segments(1);
+        run(1);
+        long requests = store.requests();
+        assertAllReadable();
+        assertThat(store.requests()).isEqualTo(requests);
+        world.await(world.ledgers
+                .client(operator.loops("deleter", 1))
+                .delete(metadata().segments().get(0).ledger(), OpenOptions.DEFAULT));
+        assertAllReadable();
+        segments(1);
+        assertAllReadable();
+    }
+
+    @Test
+    void aSlowReaderContinuesAcrossAnEviction() {
+        create(CONFIG.withArchive(ArchivePolicy.OFF));
+        segment(20, 10);
+        segments(1);
+        world.config = world.config.withReader(
+                ReaderConfig.DEFAULT.toBuilder().readAheadEntries(2).build());
+        StreamReader reader = world.await(world.process("slow").openReader("s"));
+        assertThat(world.await(reader.next(1, 1, ROUND))).hasSize(1);
+        setPolicy(EVICTING);
+        run(12);
+        assertThat(ledgers()).hasSize(1);
+        assertThat(offsets(reader)).isEqualTo(offsetsFrom(1));
+    }
+
+    @Test
+    void manyReadersProgressWithABudgetOfOneBlock() {
+        evictBlocks();
+        world.config = world.config.withArchive(world.config.archive().withMemory(DataSize.mebibytes(1)));
+        Namespace small = world.process("small");
+        List<StreamReader> readers = LongStream.range(0, 10)
+                .mapToObj(offset -> world.await(small.openReader("s", StartPosition.offset(offset))))
+                .toList();
+        for (int i = 0; i < readers.size(); i++) {
+            assertThat(offsets(readers.get(i))).isEqualTo(offsetsFrom(i));
+        }
+    }
+}

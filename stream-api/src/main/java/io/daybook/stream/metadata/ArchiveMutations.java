@@ -1,0 +1,196 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.UpkeepMutations.MaintenanceMutation;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.GarbageCopy;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes with which segments are copied to the archive and evicted from the bookies. A copy has its own slot, so that retention
+ * never waits for the archive. A change whose segment is no longer listed, or whose stream is held, has no effect.
+ *
+ * @hidden
+ */
+@Internal
+public final class ArchiveMutations {
+    /** How many unfinished copies the garbage list takes, besides those of removed segments. */
+    private static final int FAILED_COPIES_MAX = 256;
+
+    private static final int FAILURE_LENGTH_MAX = 1_000;
+
+    private ArchiveMutations() {}
+
+    private static ArchiveRecord state(StreamMetadata stream) {
+        return stream.stored().getArchive();
+    }
+
+    /** Returns whether the garbage list can take another unfinished copy. */
+    public static boolean canBeginCopy(StreamMetadata stream) {
+        return state(stream).getGarbageList().stream()
+                        .filter(garbage -> garbage.getEndOffset() == 0)
+                        .count()
+                < FAILED_COPIES_MAX;
+    }
+
+    /** Registers a copy before its first object is written, if the slot is free. */
+    public static Mutation beginCopy(String copy) {
+        return change(
+                "begin-copy",
+                current -> state(current).getPendingCopy().isEmpty()
+                        && current.config().archive().enabled()
+                        && !ArchiveState.listedCopies(current).contains(copy),
+                (current, next) -> next.changeArchive(archive -> archive.setPendingCopy(copy)));
+    }
+
+    /** Lists the registered copy, which must have been read back. */
+    public static Mutation commitCopy(SegmentInfo segment, String copy) {
+        Predicate<SegmentInfo> source = each -> each.uses(segment.ledger())
+                && each.copy() == null
+                && each.state() == SegmentInfo.State.CLOSED
+                && each.lastEntry() == segment.lastEntry();
+        return change(
+                "finish-copy",
+                current -> state(current).getPendingCopy().equals(copy)
+                        && current.segments().stream().anyMatch(source),
+                (current, next) -> {
+                    next.segments.replaceAll(each -> source.test(each) ? each.storedIn(copy, false) : each);
+                    next.changeArchive(ArchiveRecord.Builder::clearPendingCopy);
+                });
+    }
+
+    /** Turns the registered copy into garbage. */
+    public static Mutation cancelCopy(String copy, long notBeforeMillis) {
+        return change(
+                "cancel-copy",
+                current -> !copy.isEmpty() && state(current).getPendingCopy().equals(copy),
+                (current, next) -> {
+                    next.changeArchive(ArchiveRecord.Builder::clearPendingCopy);
+                    next.discardCopy(copy, notBeforeMillis, 0);
+                });
+    }
+
+    /** Turns the damaged copy of a segment that still has its ledger into garbage, so that the segment is copied again. */
+    public static Mutation discardCopy(SegmentInfo segment, long notBeforeMillis) {
+        return change(
+                "discard-copy",
+                current -> !segment.evicted()
+                        && current.segments().contains(segment)
+                        && ArchiveState.garbageSpace(current) > 0,
+                (current, next) -> {
+                    next.segments.set(next.segments.indexOf(segment), segment.storedIn(null, false));
+                    next.discardCopy(Objects.requireNonNull(segment.copy()), notBeforeMillis, segment.endOffset());
+                });
+    }
+
+    /** Returns the segments that may leave the bookies. The newest closed segment of an active stream stays, because the next owner reads its producers. */
+    public static List<SegmentInfo> evictable(StreamMetadata stream) {
+        if (!stream.config().archive().enabled() || stream.garbage().size() >= UpkeepMutations.GARBAGE_MAX / 2) {
+            return List.of();
+        }
+        List<SegmentInfo> closed = stream.segments().stream()
+                .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)
+                .toList();
+        int kept = stream.state() == StreamMetadata.LifeState.SEALED ? 0 : 1;
+        return closed.stream()
+                .limit(Math.max(0, closed.size() - kept))
+                .filter(segment ->
+                        segment.copy() != null && !segment.evicted() && ArchiveState.isRetained(stream, segment))
+                .toList();
+    }
+
+    /** Turns the ledger of a segment into garbage, unless the policy has changed. The copy must just have been read back. */
+    public static Mutation evict(SegmentInfo segment, ArchivePolicy policy, UpkeepMutations upkeep, long nowMillis) {
+        return change(
+                "evict",
+                current -> current.config().archive().equals(policy)
+                        && evictable(current).contains(segment),
+                (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
+    }
+
+    /** Removes the {@code deleted} copies from the garbage list. */
+    public static Mutation collected(Set<String> deleted) {
+        return progress("collect-copies", archive -> {
+            List<GarbageCopy> remaining = archive.getGarbageList().stream()
+                    .filter(garbage -> !deleted.contains(garbage.getCopy()))
+                    .toList();
+            archive.clearGarbage().addAllGarbage(remaining);
+        });
+    }
+
+    public static Mutation infoWritten(long infoDigest, long cursorsDigest, long nowMillis) {
+        return progress(
+                "archive-info",
+                archive -> archive.setInfoDigest(infoDigest)
+                        .setCursorsDigest(cursorsDigest)
+                        .setInfoMs(nowMillis));
+    }
+
+    /** Lets the janitor remove a deleted stream from the trash. */
+    public static Mutation purged() {
+        return progress("purge-archive", archive -> archive.setPurged(true));
+    }
+
+    /** Asks the writer to close its segment, and the worker to archive the stream up to {@code tail} and write its {@code info} now. */
+    public static Mutation request(long tail) {
+        return progress(
+                "request-archive",
+                archive -> archive.setRequestedOffset(Math.max(tail, archive.getRequestedOffset()))
+                        .clearInfoDigest());
+    }
+
+    /** Ends the request for {@code tail}, but not a later one. */
+    public static Mutation endRequest(long tail) {
+        return progress("end-archive-request", archive -> {
+            if (archive.getRequestedOffset() <= tail) {
+                archive.clearRequestedOffset();
+            }
+        });
+    }
+
+    /** Records a failure, which also ends a request. */
+    public static Mutation fail(String reason, long nowMillis) {
+        return progress(
+                "fail-archive",
+                archive -> archive.setFailingSinceMs(
+                                archive.getFailure().isEmpty() ? nowMillis : archive.getFailingSinceMs())
+                        .setFailure(reason.substring(0, Math.min(reason.length(), FAILURE_LENGTH_MAX)))
+                        .clearRequestedOffset());
+    }
+
+    public static Mutation clearFailure() {
+        return progress("resume-archive", archive -> archive.clearFailure().clearFailingSinceMs());
+    }
+
+    private static Mutation change(
+            String name, Predicate<StreamMetadata> applies, BiConsumer<StreamMetadata, StreamMetadata.Draft> change) {
+        return new MaintenanceMutation(
+                name,
+                current -> RestoreMutations.isHeld(current) || !applies.test(current),
+                current -> current.with(next -> change.accept(current, next)));
+    }
+
+    /** An idempotent change that touches no segment, and also applies to a deleted stream. */
+    private static Mutation progress(String name, Consumer<ArchiveRecord.Builder> change) {
+        UnaryOperator<StreamMetadata> apply = current -> current.with(next -> next.changeArchive(change));
+        return new MaintenanceMutation(
+                name,
+                current -> RestoreMutations.isHeld(current)
+                        || state(apply.apply(current)).equals(state(current)),
+                apply) {
+            @Override
+            public @Nullable StreamException refusal(StreamMetadata metadata) {
+                return null;
+            }
+        };
+    }
+}

@@ -1,0 +1,119 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.ArchiveStatus;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the metadata of a stream says about its archive. {@link ArchiveMutations} changes it.
+ *
+ * @hidden
+ */
+@Internal
+public final class ArchiveState {
+    /** How many copies of truncated and replaced segments the garbage list takes. */
+    private static final int GARBAGE_MAX = 2_048;
+
+    private ArchiveState() {}
+
+    /** Returns how many more segments with a copy may be removed before some copies must be deleted. */
+    public static int garbageSpace(StreamMetadata stream) {
+        return GARBAGE_MAX - stream.stored().getArchive().getGarbageCount();
+    }
+
+    /** Returns whether a segment is closed and has records that are not truncated. */
+    public static boolean isRetained(StreamMetadata stream, SegmentInfo segment) {
+        return segment.state() == SegmentInfo.State.CLOSED
+                && segment.lastEntry() >= 0
+                && segment.endOffset() > Math.max(stream.head(), segment.startOffset());
+    }
+
+    /** Returns the retained segments that have no copy, oldest first. */
+    public static List<SegmentInfo> uncopied(StreamMetadata stream) {
+        return stream.segments().stream()
+                .filter(segment -> segment.copy() == null && isRetained(stream, segment))
+                .toList();
+    }
+
+    /** Returns the offset up to which all retained segments have a copy. */
+    public static long copiedOffset(StreamMetadata stream) {
+        List<SegmentInfo> uncopied = uncopied(stream);
+        return Math.max(
+                stream.head(),
+                uncopied.isEmpty() ? stream.endOfEnded() : uncopied.get(0).startOffset());
+    }
+
+    /** Returns the copies that segments, the garbage list or an unfinished attempt refer to. */
+    public static Set<String> listedCopies(StreamMetadata stream) {
+        ArchiveRecord state = stream.stored().getArchive();
+        Set<String> copies = new TreeSet<>();
+        stream.segments().stream()
+                .map(SegmentInfo::copy)
+                .filter(Objects::nonNull)
+                .forEach(copies::add);
+        state.getGarbageList().forEach(garbage -> copies.add(garbage.getCopy()));
+        if (!state.getPendingCopy().isEmpty()) {
+            copies.add(state.getPendingCopy());
+        }
+        return copies;
+    }
+
+    /** Returns whether a stream may still have objects in the archive. */
+    public static boolean mayHaveObjects(StreamMetadata stream) {
+        return StreamFeature.ARCHIVE.isSetIn(stream)
+                && !stream.stored().getArchive().getPurged();
+    }
+
+    /** Returns the part of the metadata that the stream's {@code info} object has. */
+    public static StreamRecord summary(StreamMetadata stream) {
+        StreamRecord stored = stream.stored();
+        StreamRecord.Builder summary = StreamRecord.newBuilder()
+                .setFormat(stored.getFormat())
+                .setStreamId(stored.getStreamId())
+                .setName(stored.getName())
+                .setCreatedMs(stored.getCreatedMs())
+                .setConfig(stored.getConfig())
+                .addAllFeatures(stored.getFeaturesList())
+                .setHead(stored.getHead())
+                .setState(stored.getState());
+        if (stored.hasTopic()) {
+            summary.setTopic(stored.getTopic());
+        }
+        if (stored.hasSealedOffset()) {
+            summary.setSealedOffset(stored.getSealedOffset());
+        }
+        return summary.build();
+    }
+
+    /** Returns the status for applications, or null if archiving has never been on. */
+    public static @Nullable ArchiveStatus describe(StreamMetadata stream) {
+        if (!StreamFeature.ARCHIVE.isSetIn(stream)) {
+            return null;
+        }
+        String failure = stream.stored().getArchive().getFailure();
+        return new ArchiveStatus(
+                copiedOffset(stream),
+                stream.segments().stream()
+                        .filter(SegmentInfo::evicted)
+                        .mapToLong(SegmentInfo::endOffset)
+                        .reduce(stream.head(), Math::max),
+                bytes(stream, segment -> segment.copy() != null),
+                bytes(stream, SegmentInfo::evicted),
+                bytes(stream, segment -> segment.copy() == null),
+                failure.isEmpty() ? null : failure);
+    }
+
+    private static long bytes(StreamMetadata stream, Predicate<SegmentInfo> counted) {
+        return stream.segments().stream()
+                .filter(segment -> isRetained(stream, segment) && counted.test(segment))
+                .mapToLong(SegmentInfo::bytes)
+                .sum();
+    }
+}
