@@ -35,11 +35,13 @@ import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.server.OriginConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ServerTls;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.TxidMode;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.netty.handler.ssl.ClientAuth;
@@ -147,10 +149,20 @@ final class ConfigBuildersTest {
                                 true,
                                 true,
                                 Map.of("key", "value"),
-                                CompactionPolicy.ON)),
+                                CompactionPolicy.ON,
+                                ArchivePolicy.ON)),
                 pair(
                         NamespaceConfig.DEFAULT,
-                        new NamespaceConfig("/root", "name", "address", writer, reader, seconds(1), 4, "localhost:1")),
+                        new NamespaceConfig(
+                                "/root",
+                                "name",
+                                "address",
+                                writer,
+                                reader,
+                                seconds(1),
+                                4,
+                                "localhost:1",
+                                ArchiveConfig.DEFAULT.withMemory(mib(9)))),
                 pair(
                         ProxyClientConfig.DEFAULT,
                         new ProxyClientConfig(Path.of("token"), files, seconds(1), mib(1), mib(2), seconds(2), 33)),

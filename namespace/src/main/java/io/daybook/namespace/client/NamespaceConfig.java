@@ -173,9 +173,7 @@ public record NamespaceConfig(
      */
     @Internal
     public NamespaceConfig withArchive(ArchiveConfig next) {
-        Builder builder = toBuilder();
-        builder.archive = next;
-        return builder.build();
+        return toBuilder().archive(next).build();
     }
 
     /** Returns a builder that starts from {@link #DEFAULT}. */
@@ -264,6 +262,17 @@ public record NamespaceConfig(
         /** Sets the host and port of this process's admin server, or an empty string if it has none. */
         public Builder adminAddress(String adminAddress) {
             this.adminAddress = Objects.requireNonNull(adminAddress, "adminAddress must not be null");
+            return this;
+        }
+
+        /**
+         * Sets how the archive is used.
+         *
+         * @hidden
+         */
+        @Internal
+        public Builder archive(ArchiveConfig archive) {
+            this.archive = archive;
             return this;
         }
 
