@@ -10,6 +10,7 @@ import io.daybook.cli.config.JanitorSettings;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.ZooKeeperConfig;
 import java.io.IOException;
@@ -115,6 +116,7 @@ final class DocsTest {
         BookieConfig.from(tree);
         ClientConfig.from(tree.section("client"));
         WriterConfig.from(tree.section("client").section("stream"));
+        ArchiveConfig.from(tree.section("client").section("archive"));
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
         ZooKeeperConfig.from(tree.section("zookeeper"));

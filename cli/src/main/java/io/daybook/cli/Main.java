@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.cli.access.AccessCommand;
+import io.daybook.cli.archive.ArchiveCommand;
 import io.daybook.cli.bench.BenchCommand;
 import io.daybook.cli.bookie.BookieCommand;
 import io.daybook.cli.cluster.ClusterCommand;
@@ -54,6 +55,7 @@ public final class Main extends CommandGroup {
             StreamCommand.class,
             TopicCommand.class,
             GroupCommand.class,
+            ArchiveCommand.class,
             LedgerCommand.class,
             BookieCommand.class,
             ProxyCommand.class,

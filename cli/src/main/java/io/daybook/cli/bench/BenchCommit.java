@@ -79,7 +79,7 @@ final class BenchCommit implements Callable<Integer> {
         ClientOptions.Settings settings = client.read();
         String uri = metadata.choose(settings.cluster());
         String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
-        try (Connection connection = Connection.open(uri, settings.client(), settings.streams());
+        try (Connection connection = Connection.open(uri, settings.client(), settings.streams(), settings.archive());
                 BareZooKeeper zooKeeper = new BareZooKeeper(connection.uri());
                 Daybook direct = Daybook.of(connection.namespace(NamespaceOptions.DEFAULT_ROOT, "bench"));
                 CommitLoop directLoop = CommitLoop.create(direct, stream, commits)) {

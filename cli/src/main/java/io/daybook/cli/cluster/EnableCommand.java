@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "enable",
         description =
-                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits merge and compaction.",
+                "Permits the streams of a namespace to use a feature. Earlier releases cannot open a stream that has used it, so this ends the possibility of a rollback. A namespace that this release has created permits merge, compaction and archive.",
         footer = {"", "Example: daybook cluster enable merge --dry-run"})
 final class EnableCommand extends ConnectedCommand {
     private static final int PARALLELISM = 16;
@@ -40,7 +40,7 @@ final class EnableCommand extends ConnectedCommand {
     @Parameters(
             paramLabel = "FEATURE",
             description =
-                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics, whose consumers then need the same codec; compaction: allow key compaction, and apply it to topics that get cleanup.policy=compact from now on")
+                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics, whose consumers then need the same codec; compaction: allow key compaction, and apply it to topics that get cleanup.policy=compact from now on; archive: allow 'archive init', and segments that are stored in the archive")
     private String label = "";
 
     @Option(

@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "free-space",
         description = {
-            "Frees the disk space of deleted streams, truncated segments and deleted ledgers now, instead of after the usual delays. It needs no janitor, and works on full disks.",
+            "Frees the disk space of deleted streams, truncated or evicted segments and deleted ledgers now, instead of after the usual delays. It needs no janitor, and works on full disks.",
             "Readers that are still in truncated records lose them. A segment that is only partly truncated, and the last segment of a stream, stay on disk."
         },
         footer = {"", "Example: daybook cluster free-space --yes"})
@@ -81,7 +81,7 @@ final class FreeSpaceCommand extends ConnectedCommand {
 
     @Override
     protected int run(Connection connection) {
-        boolean delete = confirm.proceed("delete the ledgers of deleted streams and truncated segments");
+        boolean delete = confirm.proceed("delete the ledgers of deleted streams and truncated or evicted segments");
         ClusterLayout cluster = connection.layout();
         Loop loop = connection.loop();
         if (new RestoreReports(connection.store(), cluster).list(loop).join() != null) {

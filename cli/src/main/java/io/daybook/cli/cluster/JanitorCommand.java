@@ -25,6 +25,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.proxy.kafka.group.StoredGroups;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.util.List;
@@ -85,7 +86,10 @@ final class JanitorCommand implements Callable<Integer> {
         ClientConfig client = ClientConfig.fromRoot(tree);
         EnsembleWait.await(cluster, client);
         try (Connection connection = Connection.open(
-                cluster, client, WriterConfig.from(tree.section("client").section("stream")))) {
+                cluster,
+                client,
+                WriterConfig.from(tree.section("client").section("stream")),
+                ArchiveConfig.from(tree.section("client").section("archive")))) {
             run(connection, settings);
         }
         return ExitCode.OK;

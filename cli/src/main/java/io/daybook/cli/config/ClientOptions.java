@@ -9,6 +9,7 @@ import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.client.ProxySettings;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.ZooKeeperConfig;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ public final class ClientOptions {
     public record Settings(
             ClientConfig client,
             WriterConfig streams,
+            ArchiveConfig archive,
             ProxyClientConfig proxies,
             @Nullable String cluster) {}
 
@@ -70,6 +72,7 @@ public final class ClientOptions {
         // The value is taken from the tree below, which also knows whether it is the default.
         tree.section("metadata").text("uri", "");
         WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
+        ArchiveConfig archive = ArchiveConfig.from(tree.section("client").section("archive"));
         ProxyClientConfig proxies = ProxyClientConfig.from(tree.section("client"));
         if (file != null) {
             // The file may also hold bookie and proxy settings. Parse them too, so that their keys are not reported as
@@ -80,7 +83,7 @@ public final class ClientOptions {
             JanitorSettings.from(tree.section("janitor"));
         }
         tree.check();
-        return new Settings(client, streams, proxies, cluster(tree.settings()));
+        return new Settings(client, streams, archive, proxies, cluster(tree.settings()));
     }
 
     /** Reads the settings for a connection to proxies. The file may also hold settings for direct connections. */

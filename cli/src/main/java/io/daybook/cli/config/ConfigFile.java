@@ -9,6 +9,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.ZooKeeperConfig;
 import java.nio.charset.StandardCharsets;
@@ -110,6 +111,7 @@ public record ConfigFile(ConfigTree tree, boolean stock, boolean requiresClientC
         BookieConfig.from(tree);
         ClientConfig.from(tree.section("client"));
         WriterConfig.from(tree.section("client").section("stream"));
+        ArchiveConfig.from(tree.section("client").section("archive"));
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
         ZooKeeperConfig.from(tree.section("zookeeper"));

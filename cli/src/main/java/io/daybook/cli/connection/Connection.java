@@ -23,6 +23,7 @@ import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
@@ -33,6 +34,7 @@ import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.net.ConnectException;
@@ -51,14 +53,16 @@ public final class Connection implements AutoCloseable {
     private final int windowEntries;
     private final long windowBytes;
     private final WriterConfig streams;
+    private final ArchiveConfig archive;
 
     private @Nullable LedgerClient ledgers;
 
-    private Connection(Cluster cluster, ClientConfig config, WriterConfig streams) {
+    private Connection(Cluster cluster, ClientConfig config, WriterConfig streams, ArchiveConfig archive) {
         this.cluster = cluster;
         this.windowEntries = config.windowEntries();
         this.windowBytes = config.windowSize().bytes();
         this.streams = streams;
+        this.archive = archive;
     }
 
     /**
@@ -66,7 +70,7 @@ public final class Connection implements AutoCloseable {
      */
     public static Connection open(MetadataOption metadata, ClientOptions options) {
         ClientOptions.Settings settings = options.read();
-        return open(metadata.choose(settings.cluster()), settings.client(), settings.streams());
+        return open(metadata.choose(settings.cluster()), settings.client(), settings.streams(), settings.archive());
     }
 
     public static Connection open(String uri, ClientConfig config) {
@@ -74,7 +78,11 @@ public final class Connection implements AutoCloseable {
     }
 
     public static Connection open(String uri, ClientConfig config, WriterConfig streams) {
-        return open(parse(uri), config, streams);
+        return open(uri, config, streams, ArchiveConfig.DEFAULT);
+    }
+
+    public static Connection open(String uri, ClientConfig config, WriterConfig streams, ArchiveConfig archive) {
+        return open(parse(uri), config, streams, archive);
     }
 
     /** Connects to the cluster of a bookie, with the bookie's own certificates and logins. */
@@ -82,13 +90,15 @@ public final class Connection implements AutoCloseable {
         return open(
                 bookie.metadata(),
                 ClientConfig.DEFAULT.withTls(bookie.security().tls()),
-                WriterConfig.DEFAULT);
+                WriterConfig.DEFAULT,
+                ArchiveConfig.DEFAULT);
     }
 
-    private static Connection open(MetadataUri parsed, ClientConfig config, WriterConfig streams) {
+    private static Connection open(
+            MetadataUri parsed, ClientConfig config, WriterConfig streams, ArchiveConfig archive) {
         ClientConfig effectiveConfig = withDevTls(parsed, config);
         try {
-            return new Connection(Cluster.open(parsed, effectiveConfig).join(), effectiveConfig, streams);
+            return new Connection(Cluster.open(parsed, effectiveConfig).join(), effectiveConfig, streams, archive);
         } catch (CompletionException e) {
             if (Futures.cause(e) instanceof MetaException refused && refused.kind() == MetaException.Kind.REFUSED) {
                 throw refused;
@@ -171,6 +181,20 @@ public final class Connection implements AutoCloseable {
 
     public Loop loop() {
         return cluster.loops().of(0);
+    }
+
+    public WriterConfig writerConfig() {
+        return streams;
+    }
+
+    public ArchiveConfig archiveConfig() {
+        return archive;
+    }
+
+    /** Opens a view of the store that is bound to this cluster, and so knows of restores. The caller must close it. */
+    public SameClusterStore openBoundStore() {
+        return SameClusterStore.openForStreams(store(), uri(), loop(), new Metrics())
+                .join();
     }
 
     /** Initializes the cluster's metadata, unless it already exists. */
@@ -296,7 +320,8 @@ public final class Connection implements AutoCloseable {
                 .withStreamRoot(root)
                 .withNamespace(name)
                 .withAddress("process " + ProcessHandle.current().pid())
-                .withWriter(streams);
+                .withWriter(streams)
+                .withArchive(archive);
     }
 
     /** Waits for {@code future} and returns its result, or null if the ledger no longer exists. */

@@ -179,8 +179,7 @@ public final class DevCommand implements Callable<Integer> {
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());
-                ProxyProcess proxy =
-                        startProxy(cluster.uri().toString(), client, clientSettings.streams(), proxyConfig)) {
+                ProxyProcess proxy = startProxy(cluster.uri().toString(), client, clientSettings, proxyConfig)) {
             admins.serve(cluster);
             lastAddress.save(proxy.address());
             Optional<HostPort> kafka = proxy.kafkaAddress();
@@ -210,8 +209,10 @@ public final class DevCommand implements Callable<Integer> {
     }
 
     /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
-    private ProxyProcess startProxy(String uri, ClientConfig client, WriterConfig streams, ProxyConfig proxy) {
-        try (Connection connection = Connection.open(uri, client)) {
+    private ProxyProcess startProxy(
+            String uri, ClientConfig client, ClientOptions.Settings clientSettings, ProxyConfig proxy) {
+        WriterConfig streams = clientSettings.streams();
+        try (Connection connection = Connection.open(uri, client, streams, clientSettings.archive())) {
             if (BackupCalls.rollback(connection) != Rollback.NONE) {
                 BackupCalls.repair(connection, streams, false);
                 System.err.println(
@@ -227,7 +228,12 @@ public final class DevCommand implements Callable<Integer> {
         JanitorSettings janitor = JanitorSettings.from(
                 new ConfigOptions().tree(selectSettings(false)).section("janitor"));
         return Connection.startProxy(
-                uri, client, NamespaceConfig.DEFAULT.withWriter(streams), proxy, janitor.scan(), janitor.rewrite());
+                uri,
+                client,
+                NamespaceConfig.DEFAULT.withWriter(streams).withArchive(clientSettings.archive()),
+                proxy,
+                janitor.scan(),
+                janitor.rewrite());
     }
 
     /** Names the file of the admin token too, because the user does not know a temporary data directory. */

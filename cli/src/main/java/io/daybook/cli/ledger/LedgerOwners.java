@@ -130,7 +130,7 @@ public final class LedgerOwners {
         }
         StreamOwner owner = current.owner();
         SegmentInfo segment = current.segments().stream()
-                .filter(each -> each.ledger().equals(ledger))
+                .filter(each -> each.uses(ledger))
                 .findFirst()
                 .orElse(null);
         return new Usage(

@@ -29,6 +29,7 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyState;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.ZooKeeperConfig;
 import java.util.Comparator;
@@ -93,6 +94,7 @@ public final class ProxyCommand extends CommandGroup {
             ProxyConfig settings = ProxyConfig.from(tree.section("proxy"));
             ClientConfig client = ClientConfig.fromRoot(tree);
             WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
+            ArchiveConfig archive = ArchiveConfig.from(tree.section("client").section("archive"));
             // The file may also hold a bookie's settings. The proxy uses 'memory' only if it is set explicitly, because
             // its default is meant for a bookie.
             DataSize memory = BookieConfig.from(tree).memory();
@@ -112,7 +114,8 @@ public final class ProxyCommand extends CommandGroup {
             NamespaceConfig served = NamespaceConfig.DEFAULT
                     .withStreamRoot(namespace.root)
                     .withNamespace(namespace.name)
-                    .withWriter(streams);
+                    .withWriter(streams)
+                    .withArchive(archive);
             EnsembleWait.await(cluster, client);
             try (ShutdownSignal shutdown = new ShutdownSignal();
                     ProxyProcess proxy = Connection.startProxy(

@@ -9,6 +9,7 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.RecordHeader;
@@ -89,7 +90,7 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
     @Override
     protected void check() {
         super.check();
-        options.applyTo(StreamConfig.DEFAULT);
+        options.applyTo(StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON));
         headers = headerOptions.stream().map(StreamAppend::header).toList();
     }
 

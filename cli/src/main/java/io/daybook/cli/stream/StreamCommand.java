@@ -14,6 +14,7 @@ import io.daybook.cli.support.SpaceNotes;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.ProxyClient;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -148,10 +149,13 @@ public final class StreamCommand extends CommandGroup {
         @Mixin
         private final RetentionOptions retention = new RetentionOptions();
 
+        @Mixin
+        private final ArchiveOptions archive = new ArchiveOptions();
+
         /** Returns {@code defaults} with the given options applied. An invalid value is a usage error. */
         StreamConfig applyTo(StreamConfig defaults) {
             return CommandFailure.checkUsage(() -> {
-                StreamConfig config = retention.applyTo(defaults);
+                StreamConfig config = archive.applyTo(retention.applyTo(defaults));
                 config = replication == null ? config : config.withReplication(replication);
                 config = eventTimes == null ? config : config.withEventTimes(eventTimes);
                 return segmentSize == null ? config : config.withSegmentSizeMax(segmentSize);
@@ -159,7 +163,11 @@ public final class StreamCommand extends CommandGroup {
         }
 
         boolean isEmpty() {
-            return replication == null && segmentSize == null && eventTimes == null && retention.isEmpty();
+            return replication == null
+                    && segmentSize == null
+                    && eventTimes == null
+                    && retention.isEmpty()
+                    && archive.isEmpty();
         }
     }
 
@@ -196,13 +204,14 @@ public final class StreamCommand extends CommandGroup {
             if (!applyTo(config).equals(config)) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
-                        "stream %s exists with other settings (replication %s, segment size %s, retention %s, compaction %s); omit the options that differ, or change the stream with 'daybook stream configure'"
+                        "stream %s exists with other settings (replication %s, segment size %s, retention %s, compaction %s, archive %s); omit the options that differ, or change the stream with 'daybook stream configure'"
                                 .formatted(
                                         name,
                                         config.replication(),
                                         config.segmentSizeMax(),
                                         RetentionOptions.text(config.retention()),
-                                        CompactionOptions.text(config.compaction())));
+                                        CompactionOptions.text(config.compaction()),
+                                        ArchiveOptions.text(config.archive())));
             }
         }
 
@@ -229,7 +238,7 @@ public final class StreamCommand extends CommandGroup {
         @Override
         protected void check() {
             super.check();
-            options.applyTo(StreamConfig.DEFAULT);
+            options.applyTo(StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON));
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
@@ -27,6 +28,9 @@ import picocli.CommandLine.Option;
 final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Mixin
     private final RetentionOptions retention = new RetentionOptions();
+
+    @Mixin
+    private final ArchiveOptions archive = new ArchiveOptions();
 
     @Mixin
     private final CompactionOptions compaction = new CompactionOptions();
@@ -58,11 +62,12 @@ final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Override
     protected void check() {
         super.check();
-        CommandFailure.checkUsage(() -> applyOptions(StreamConfig.DEFAULT.withCompaction(CompactionPolicy.ON)));
+        CommandFailure.checkUsage(() -> applyOptions(
+                StreamConfig.DEFAULT.withCompaction(CompactionPolicy.ON).withArchive(ArchivePolicy.ON)));
     }
 
     private StreamConfig applyOptions(StreamConfig config) {
-        StreamConfig next = compaction.applyTo(retention.applyTo(config));
+        StreamConfig next = compaction.applyTo(archive.applyTo(retention.applyTo(config)));
         next = replication == null ? next : next.withReplication(replication);
         Map<String, String> merged = new TreeMap<>(next.properties());
         properties.forEach((key, value) -> merged.compute(key, (same, old) -> value.isEmpty() ? null : value));
@@ -74,15 +79,16 @@ final class StreamConfigure extends StreamCommand.SingleStreamCommand {
     @Override
     int run(Namespace namespace) {
         boolean printOnly = retention.isEmpty()
+                && archive.isEmpty()
                 && compaction.isEmpty()
                 && segmentSize == null
                 && segmentAge == null
                 && replication == null
                 && properties.isEmpty();
-        if (compaction.hasSettings()) {
+        if (compaction.hasSettings() || archive.hasLimits()) {
             // Whether these options are valid depends on the stream's other settings.
             StreamConfig current = namespace.describe(name()).join().config();
-            CommandFailure.checkUsage(() -> compaction.applyTo(current));
+            CommandFailure.checkUsage(() -> archive.applyTo(compaction.applyTo(current)));
         }
         StreamInfo info =
                 (printOnly ? namespace.describe(name()) : namespace.configure(name(), this::applyOptions)).join();

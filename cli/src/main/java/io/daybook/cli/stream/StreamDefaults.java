@@ -2,6 +2,7 @@ package io.daybook.cli.stream;
 
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StreamConfig;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,12 +23,13 @@ final class StreamDefaults extends StreamCommand.Base {
             String replication,
             String segmentSize,
             String retention,
-            @Nullable Boolean eventTimes) {}
+            @Nullable Boolean eventTimes,
+            @Nullable String archive) {}
 
     @Override
     protected void check() {
         super.check();
-        options.applyTo(StreamConfig.DEFAULT);
+        options.applyTo(StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON));
     }
 
     @Override
@@ -41,7 +43,8 @@ final class StreamDefaults extends StreamCommand.Base {
                 after.replication().toString(),
                 after.segmentSizeMax().toString(),
                 RetentionOptions.text(after.retention()),
-                after.eventTimes() ? true : null));
+                after.eventTimes() ? true : null,
+                after.archive().equals(ArchivePolicy.OFF) ? null : ArchiveOptions.text(after.archive())));
         return ExitCode.OK;
     }
 }

@@ -2,6 +2,8 @@ package io.daybook.cli.stream;
 
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.TxidRange;
@@ -27,6 +29,13 @@ record StreamDetails(
         @Nullable Long dirtyBytes,
         @Nullable Integer passPercent,
         @Nullable String passFailure,
+        @Nullable String archive,
+        @Nullable Long copiedOffset,
+        @Nullable Long localOffset,
+        @Nullable Long copiedBytes,
+        @Nullable Long evictedBytes,
+        @Nullable Long uncopiedBytes,
+        @Nullable String archiveFailure,
         @Nullable Boolean eventTimes,
         @Nullable Map<String, String> properties,
         long epoch,
@@ -50,14 +59,20 @@ record StreamDetails(
         }
 
         SegmentRow toRow() {
-            return new SegmentRow(sequence, ledger, state, start < 0 ? null : start, end < 0 ? null : end, bytes);
+            return new SegmentRow(
+                    sequence,
+                    ledger < 0 ? "evicted" : Long.toString(ledger),
+                    state,
+                    start < 0 ? null : start,
+                    end < 0 ? null : end,
+                    bytes);
         }
     }
 
     /** A segment in text output. Unlike in JSON, the first column is "segment", and an unknown offset is empty. */
     record SegmentRow(
             long segment,
-            long ledger,
+            String ledger,
             String state,
             @Nullable Long start,
             @Nullable Long end,
@@ -70,6 +85,7 @@ record StreamDetails(
     static StreamDetails of(StreamInfo info, TxidRange txids) {
         StreamInfo.TopicPartition topic = info.topic();
         CompactionStatus status = info.compaction();
+        ArchiveStatus archived = info.archive();
         return new StreamDetails(
                 info.name(),
                 info.id().toString(),
@@ -84,6 +100,15 @@ record StreamDetails(
                 status == null ? null : status.uncompactedBytes(),
                 status == null || !status.requested() ? null : status.passPercent(),
                 status == null ? null : status.failure(),
+                archived == null && info.config().archive().equals(ArchivePolicy.OFF)
+                        ? null
+                        : ArchiveOptions.text(info.config().archive()),
+                archived == null ? null : archived.copiedOffset(),
+                archived == null ? null : archived.localOffset(),
+                archived == null ? null : archived.copiedBytes(),
+                archived == null ? null : archived.evictedBytes(),
+                archived == null ? null : archived.uncopiedBytes(),
+                archived == null ? null : archived.failure(),
                 info.config().eventTimes() ? true : null,
                 info.config().properties().isEmpty() ? null : info.config().properties(),
                 info.epoch(),
@@ -97,7 +122,11 @@ record StreamDetails(
     }
 
     void print(OutputOptions output) {
-        output.printFields(this);
+        if (archive == null) {
+            output.printFields(this);
+        } else {
+            output.printFields(this, "archiveFailure".length());
+        }
         if (!output.json() && !segments.isEmpty()) {
             System.out.println();
             output.print(new Table<>(

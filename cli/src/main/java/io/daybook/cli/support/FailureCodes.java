@@ -3,6 +3,7 @@ package io.daybook.cli.support;
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.seam.TransportException;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.tools.UnusableDirectoryException;
@@ -19,6 +20,13 @@ public final class FailureCodes {
         }
         if (failure instanceof StreamException stream) {
             return ofStream(stream);
+        }
+        if (failure instanceof ObjectStoreException store) {
+            return switch (store.kind()) {
+                case ABSENT -> ExitCode.NOT_FOUND;
+                case DENIED, UNSUPPORTED -> ExitCode.REFUSED;
+                case UNAVAILABLE -> ExitCode.UNAVAILABLE;
+            };
         }
         if (failure instanceof ConfigProblems) {
             return ExitCode.USAGE;

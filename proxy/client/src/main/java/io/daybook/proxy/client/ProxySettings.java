@@ -34,6 +34,8 @@ public final class ProxySettings {
 
     static final List<String> BOOKIE_TUNING = List.of(
             "client.add-timeout",
+            "client.archive.credentials-file",
+            "client.archive.memory",
             "client.bookie-budget",
             "client.ensemble-changes-max",
             "client.frame-size-max",
@@ -103,7 +105,9 @@ public final class ProxySettings {
             throw new ConfigProblems(problems);
         }
         if (!unused.isEmpty()) {
-            LOG.warn("these settings tune connections to bookies, and have no effect through a proxy: {}", unused);
+            LOG.warn(
+                    "these settings tune connections to bookies or the archive, and have no effect through a proxy: {}",
+                    unused);
         }
     }
 }

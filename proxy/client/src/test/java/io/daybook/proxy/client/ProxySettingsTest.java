@@ -8,6 +8,7 @@ import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +28,7 @@ class ProxySettingsTest {
         ConfigTree direct = ConfigTree.of("direct", Map.of());
         ClientConfig.from(direct.section("client"));
         WriterConfig.from(direct.section("client").section("stream"));
+        ArchiveConfig.from(direct.section("client").section("archive"));
         ConfigTree proxied = ConfigTree.of("proxied", Map.of());
         ProxyClientConfig.from(proxied.section("client"));
         Map<String, ConfigSetting> applied = byPath(proxied);

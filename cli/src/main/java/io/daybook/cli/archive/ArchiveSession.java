@@ -1,0 +1,166 @@
+package io.daybook.cli.archive;
+
+import io.daybook.base.error.DaybookException;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.base.time.Deadline;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A command's blocking access to the archive of a namespace and to the metadata of its streams. Confined to the command's thread. */
+final class ArchiveSession implements AutoCloseable {
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final int PARALLELISM = 32;
+    private static final Pattern STREAM_ID = Pattern.compile("(?!0+$)[0-9a-f]{16}");
+
+    private final Loop loop;
+    private final NamespaceLayout layout;
+    private final NamespaceFeatures features;
+    private final String location;
+    private final SameClusterStore store;
+    private final StreamNodes streams;
+
+    /** Fails if the namespace has no archive. */
+    ArchiveSession(Connection connection, NamespaceOptions namespace) {
+        loop = connection.loop();
+        layout = connection.binding(namespace.root, namespace.name).resolve().join();
+        features = new NamespaceFeatures(connection.store(), layout, loop);
+        location = Async.on(loop, features::archiveLocation).join().getUri();
+        if (location.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.NOT_FOUND,
+                    "the namespace %s has no archive; run 'daybook archive init'".formatted(layout.root()));
+        }
+        store = connection.openBoundStore();
+        streams = new StreamNodes(store, layout).withArchive(connection.archiveConfig(), new Metrics(), loop);
+    }
+
+    static boolean isStreamId(String text) {
+        return STREAM_ID.matcher(text).matches();
+    }
+
+    String location() {
+        return location;
+    }
+
+    /** Returns the archive, whose methods must be called through {@link #await}. */
+    Archive archive() {
+        return Objects.requireNonNull(streams.archive());
+    }
+
+    /** Starts an operation on the archive's loop, waits for it, and throws its DaybookException unwrapped. */
+    <T extends @Nullable Object> T await(Supplier<Promise<T>> operation) {
+        try {
+            return Async.on(loop, operation).join();
+        } catch (CompletionException failure) {
+            throw Futures.cause(failure) instanceof DaybookException known ? known : failure;
+        }
+    }
+
+    int workers() {
+        return await(() -> features.workersWith(StreamFeature.ARCHIVE)).size();
+    }
+
+    /** Returns a number that changes if the metadata may have been restored. Thread-safe. */
+    long sessionId() {
+        return streams.sessionId();
+    }
+
+    boolean isRestoring() {
+        return await(() -> new RestoreGuard(store).isRestoring(loop));
+    }
+
+    void checkNotRestoring() {
+        if (isRestoring()) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "the archive cannot be changed during a metadata restore, or before the bookies have checked the metadata; see 'daybook cluster restore-report' and 'daybook cluster status'");
+        }
+    }
+
+    StreamId find(String name) {
+        StreamName parsed = new StreamName(name);
+        StreamId id = await(() -> new StreamDirectory(store, layout, streams, new SecureEntropy(), loop).find(parsed));
+        if (id == null) {
+            throw StreamDirectory.notFound(parsed);
+        }
+        return id;
+    }
+
+    /** Reads a stream linearizably. Returns a deleted stream as long as it is in the trash. */
+    @Nullable
+    StreamMetadata read(StreamId id) {
+        Versioned<StreamMetadata> found = await(() -> streams.readLinearizable(id, loop));
+        return found == null ? null : found.value();
+    }
+
+    StreamMetadata change(StreamId id, Mutation mutation) {
+        return await(() -> new StreamMetadataHandle(streams, id, loop)
+                .change(mutation, Deadline.after(loop.clock(), METADATA_TIMEOUT), () -> true));
+    }
+
+    /** Visits the streams that may have objects, including deleted ones. The callbacks run on the loop, and must not block. */
+    void forEachArchived(Consumer<StreamMetadata> action, BiConsumer<StreamId, StreamException> onUnreadable) {
+        for (String bucket : children(layout.streams())) {
+            List<StreamId> ids = children(layout.streams() + "/" + bucket).stream()
+                    .filter(ArchiveSession::isStreamId)
+                    .map(StreamId::parse)
+                    .toList();
+            await(() -> Async.forEach(
+                    loop,
+                    ids,
+                    PARALLELISM,
+                    id -> streams.readLinearizable(id, loop)
+                            .thenAccept(found -> {
+                                if (found != null && ArchiveState.mayHaveObjects(found.value())) {
+                                    action.accept(found.value());
+                                }
+                            })
+                            .recover(StreamException.class, failure -> {
+                                onUnreadable.accept(id, failure);
+                                return null;
+                            })));
+        }
+    }
+
+    private List<String> children(String path) {
+        return Objects.requireNonNullElse(await(() -> store.children(path, loop)), List.of());
+    }
+
+    @Override
+    public void close() {
+        archive().close();
+        store.close();
+    }
+}
