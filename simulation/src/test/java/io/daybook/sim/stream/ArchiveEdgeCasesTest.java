@@ -1,0 +1,133 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Archiving together with truncation, compaction and lost responses. */
+class ArchiveEdgeCasesTest extends ArchiveFixture {
+    private void truncate(long offset) {
+        world.await(namespace.truncate("s", StartPosition.offset(offset)));
+    }
+
+    private void awaitUpload() {
+        for (int second = 0; metadata().stored().getArchive().getPendingCopy().isEmpty(); second++) {
+            assertThat(second).isLessThan(600);
+            world.sim.runFor(Duration.ofSeconds(1));
+        }
+    }
+
+    private void assertSettlesWithCopies(int count) {
+        store.heal();
+        run(12);
+        assertThat(status().failure()).isNull();
+        assertThat(status().copiedOffset()).isEqualTo(tail);
+        assertThat(copyCount()).isEqualTo(count);
+        assertAllReadable();
+    }
+
+    @Test
+    void aTruncationDuringAnUploadLeavesNoObjects() {
+        create(CONFIG);
+        store.delay(Duration.ofSeconds(10));
+        segments(2);
+        awaitUpload();
+        truncate(3);
+        assertSettlesWithCopies(1);
+    }
+
+    @Test
+    void aCompactedSegmentCanBeTruncatedDuringItsUpload() {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        store.delay(Duration.ofSeconds(10));
+        world.await(stream.configure(config -> config.withCompaction(CompactionPolicy.ON)));
+        awaitUpload();
+        truncate(tail);
+        segments(1);
+        assertSettlesWithCopies(1);
+    }
+
+    @Test
+    void continuesAfterEverythingWasTruncatedTwiceWithoutBeingDeleted() {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        store.denied(true);
+        truncate(tail);
+        segments(1);
+        truncate(tail);
+        segments(2);
+        assertAllReadable();
+        assertSettlesWithCopies(2);
+    }
+
+    @Test
+    void resumesAtAHeadInTheMiddleOfASegment() {
+        create(CONFIG);
+        segments(1);
+        run(1);
+        setPolicy(ArchivePolicy.OFF);
+        segments(3);
+        truncate(7);
+        setPolicy(EVICTING);
+        assertSettlesWithCopies(2);
+    }
+
+    @Test
+    void trimsAnEvictedSegmentThatExceedsTheRetention() {
+        create(CONFIG);
+        segment(20, 50_000);
+        segments(1);
+        run(1);
+        world.await(stream.configure(config -> config.withRetention(Retention.of(DataSize.kibibytes(200)))));
+        assertSettlesWithCopies(2);
+        assertThat(status().evictedBytes()).isBetween(200_000L, 300_000L);
+    }
+
+    @Test
+    void readsAReplacementWithTheSameOffsetsAsACachedCopy() {
+        create(CONFIG);
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        append(writer, 0, 1);
+        append(writer, 0, 1);
+        world.await(writer.seal());
+        run(1);
+        assertAllReadable();
+        assertAllReadable();
+        world.await(stream.configure(config -> config.withCompaction(CompactionPolicy.ON)));
+        run(10);
+        assertThat(status().localOffset()).isEqualTo(2);
+        assertThat(offsets(reader(HOLES))).containsExactly(1L);
+    }
+
+    @Test
+    void retriesAFailedReadWithoutALongDelay() {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        store.unavailable(true);
+        StreamReader reader = reader(HOLES);
+        assertThat(world.await(reader.next(1, 1, Duration.ofMillis(100)))).isEmpty();
+        store.heal();
+        assertThat(world.await(reader.next(1, 1, Duration.ofSeconds(1)))).hasSize(1);
+    }
+
+    @Test
+    void lostResponsesDeleteNoListedCopy() {
+        create(CONFIG);
+        store.lostResponses(100_000);
+        segments(6);
+        run(10);
+        assertSettlesWithCopies(6);
+    }
+}
