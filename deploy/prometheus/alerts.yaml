@@ -331,6 +331,34 @@ groups:
           summary: A compaction pass on {{ $labels.instance }} has been due for more than 6 hours
           action: Check for failed passes or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors.
 
+  - name: daybook-archive
+    rules:
+      - alert: DaybookArchiveFailing
+        expr: max by (instance) (daybook_janitor_archive_failing_streams) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Streams cannot be archived by {{ $labels.instance }}
+          action: Run `daybook archive status`, which shows the reason. Watch the free space of the bookies.
+
+      - alert: DaybookArchiveBehind
+        expr: max by (instance) (daybook_janitor_archive_uncopied_seconds) > 3600
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: A closed segment has waited more than an hour for {{ $labels.instance }} to copy it
+          action: Check for failures or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors.
+
+      - alert: DaybookArchiveRequestsFailing
+        expr: >-
+          sum by (instance) (rate(daybook_archive_requests_total{outcome!~"ok|absent"}[5m]))
+          / sum by (instance) (rate(daybook_archive_requests_total[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: More than 10% of the requests from {{ $labels.instance }} to the archive fail
+          action: The log has the response of the store. Check the store, the network and the credentials.
+
   - name: daybook-zookeeper
     rules:
       - alert: DaybookMetadataUnreachable

@@ -20,6 +20,9 @@ const SETTINGS = {
   compactionLagMax: { label: "Maximum compaction lag", help: "An uncompacted segment of this age starts a pass; 0s is unlimited." },
   compactionDirtyRatio: { label: "Dirty ratio", help: "The share of uncompacted bytes that starts a pass, from 0 to 1." },
   tombstoneRetention: { label: "Tombstone retention", help: "How long a tombstone outlives the older values of its key.", literalZero: true },
+  archive: { label: "Archive", help: "Whether closed segments are copied to the archive of the namespace.", options: BOOLEAN },
+  keepLocal: { label: "Local age limit", help: "Older segments leave the bookies once they are in the archive. For example 1d, or forever.", literalZero: true },
+  keepLocalSize: { label: "Local size limit", help: "The oldest segments beyond this size leave the bookies once they are in the archive. For example 10GiB, or unlimited.", literalZero: true },
   replication: { label: "Replication", help: "Ensemble size, write quorum and ack quorum of new segments." },
   codec: { label: "Compression", help: "The compression of record batches.", options: ["NONE", "LZ4", "ZSTD"] },
   segmentSize: { label: "Segment size", help: "The size at which a new segment starts." },
@@ -39,6 +42,7 @@ const displayed = (settings, key) => String(key === "initialOffset" ? exact(sett
 export const settingsTab = (stream, refresh) => [
   properties(["Stream id", h("code", null, stream.id)], ["Created", time(stream.created)], ["Writer", stream.owner || "none"]),
   stream.compaction && compactionStatus(stream.compaction),
+  stream.archive && archiveStatus(stream.archive),
   h("div.toolbar", null, h("button", { onclick: () => editSettings(stream, refresh) }, "Edit settings"), h("button.danger", { onclick: () => deleteStream(stream) }, "Delete stream")),
   table(
     "Settings",
@@ -55,12 +59,22 @@ const compactionStatus = (status) =>
     status.failure && ["Last pass failed", status.failure],
   );
 
+const archiveStatus = (status) =>
+  properties(
+    ["Archived before offset", String(exact(status, "copiedOffset"))],
+    ["On the bookies from offset", String(exact(status, "localOffset"))],
+    ["In the archive", bytes(status.copiedBytes)],
+    ["Only in the archive", bytes(status.evictedBytes)],
+    ["Closed segments without a copy", bytes(status.uncopiedBytes)],
+    status.failure && ["Archiving failed", status.failure],
+  );
+
 function editSettings(stream, refresh) {
   const editable = Object.entries(SETTINGS).filter(([, setting]) => !setting.fixed);
   openDialog({
     heading: `Settings of ${stream.name}`,
     fields: () => [
-      h("p", null, "Key compaction and a lower retention limit delete records permanently. Compaction, retention and segment limits apply immediately; other settings apply when a writer next opens the stream."),
+      h("p", null, "Key compaction and a lower retention limit delete records permanently. Compaction, archiving, retention and segment limits apply immediately; other settings apply when a writer next opens the stream."),
       h("div.columns", null, editable.map(([key, { label, help, options }]) => field(key, label, { help, options, value: displayed(stream.settings, key), required: true }))),
     ],
     action: "Save",

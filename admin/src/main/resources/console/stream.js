@@ -52,7 +52,7 @@ export function view() {
   return [
     pageHeader(name, {
       parent: stream?.topic ? [topicHref(stream.topic, "partitions"), `Topic ${stream.topic}`] : ["#/streams", "Streams"],
-      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.compaction && h("span.word", null, "compacted"), stream?.sealed && h("span.word", null, "sealed")],
+      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.compaction && h("span.word", null, "compacted"), archiveBadge(stream), stream?.sealed && h("span.word", null, "sealed")],
       actions: stream && !stream.sealed && h("button", { onclick: () => appendRecord(stream, onAppended) }, "Append record"),
     }),
     whenLoaded(source, (data) => [
@@ -60,6 +60,12 @@ export function view() {
       ...tabs(data),
     ]),
   ];
+}
+
+function archiveBadge(stream) {
+  const status = stream?.archive;
+  if (status?.failure) return h("a.word", { href: streamHref(stream.name, "settings"), title: status.failure }, "archiving fails");
+  return status && (stream.settings.archive || status.copiedBytes > 0) && h("span.word", null, "archived");
 }
 
 function onAppended() {
@@ -111,11 +117,11 @@ function segments(stream, details) {
     return [records > 0n ? String(end - 1n) : "–", count(records), bytes(open ? details && Math.max(0, details.stream.status.bytes - closedBytes) : segment.bytes)];
   };
   return [
-    h("p.quiet", null, `Each segment is stored in one ledger. ${ledgers.length > SEGMENTS_MAX ? `The newest ${SEGMENTS_MAX} of ${count(ledgers.length)} are shown.` : "The newest segment comes first."}`),
+    h("p.quiet", null, `Each segment is stored in one ledger${stream.archive ? ", in the archive, or in both" : ""}. ${ledgers.length > SEGMENTS_MAX ? `The newest ${SEGMENTS_MAX} of ${count(ledgers.length)} are shown.` : "The newest segment comes first."}`),
     table(
       "Segments",
       [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: recordsLabel(stream), number: true }, { title: "Size", number: true }],
-      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: String(each.ledger), cells: [ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
+      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: `${each.ledger} ${each.fromString ?? each.from}`, cells: [each.ledger < 0 ? "archive" : ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
     ),
   ];
 }

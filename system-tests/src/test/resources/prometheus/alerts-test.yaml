@@ -716,3 +716,41 @@ tests:
             exp_annotations:
               summary: "A compaction pass on p1 has been due for more than 6 hours"
               action: "Check for failed passes or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors."
+
+  - name: the archive refuses one proxy, and rarely fails for another
+    interval: 1m
+    input_series:
+      - {series: 'daybook_janitor_archive_failing_streams{instance="p1"}', values: 0x5 2x100}
+      - {series: 'daybook_janitor_archive_failing_streams{instance="p2"}', values: 0x5 1x5 0x100}
+      - {series: 'daybook_janitor_archive_uncopied_seconds{instance="p1"}', values: 0+60x100}
+      - {series: 'daybook_janitor_archive_uncopied_seconds{instance="p2"}', values: 0+60x70 0x30}
+      - {series: 'daybook_archive_requests_total{instance="p1", outcome="ok"}', values: 5x100}
+      - {series: 'daybook_archive_requests_total{instance="p1", outcome="denied"}', values: 0x5 2+2x100}
+      - {series: 'daybook_archive_requests_total{instance="p2", outcome="ok"}', values: 0+100x100}
+      - {series: 'daybook_archive_requests_total{instance="p2", outcome="absent"}', values: 0+50x100}
+      - {series: 'daybook_archive_requests_total{instance="p2", outcome="unavailable"}', values: 0+1x100}
+    alert_rule_test:
+      - {alertname: DaybookArchiveFailing, eval_time: 15m, exp_alerts: []}
+      - alertname: DaybookArchiveFailing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {instance: p1, severity: warning}
+            exp_annotations:
+              summary: "Streams cannot be archived by p1"
+              action: "Run `daybook archive status`, which shows the reason. Watch the free space of the bookies."
+      - {alertname: DaybookArchiveBehind, eval_time: 80m, exp_alerts: []}
+      - alertname: DaybookArchiveBehind
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {instance: p1, severity: warning}
+            exp_annotations:
+              summary: "A closed segment has waited more than an hour for p1 to copy it"
+              action: "Check for failures or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors."
+      - {alertname: DaybookArchiveRequestsFailing, eval_time: 10m, exp_alerts: []}
+      - alertname: DaybookArchiveRequestsFailing
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {instance: p1, severity: warning}
+            exp_annotations:
+              summary: "More than 10% of the requests from p1 to the archive fail"
+              action: "The log has the response of the store. Check the store, the network and the credentials."

@@ -246,7 +246,8 @@ final class FiguresIndex implements MetadataCache.Listener {
                                 ? List.of()
                                 : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes)),
                         info.topic(),
-                        info.compaction()),
+                        info.compaction(),
+                        info.archive()),
                 List.copyOf(all));
     }
 

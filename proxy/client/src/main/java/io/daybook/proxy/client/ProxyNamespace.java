@@ -19,6 +19,7 @@ import io.daybook.proxy.proto.ListResponse;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.wire.Messages;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -259,6 +260,12 @@ public final class ProxyNamespace extends ResolvingNamespace {
                 && !requested.getCompaction().equals(Messages.of(CompactionPolicy.OFF))) {
             throw new StreamException.Unsupported(
                     change + " without compaction, because the proxy does not support it; upgrade the proxy", null);
+        }
+        if (requested.hasArchive()
+                && !applied.hasArchive()
+                && !requested.getArchive().equals(Messages.of(ArchivePolicy.OFF))) {
+            throw new StreamException.Unsupported(
+                    change + " without archiving, because the proxy does not support it; upgrade the proxy", null);
         }
         if (requested.getEventTimes() && !applied.hasEventTimes()) {
             throw new StreamException.Unsupported(

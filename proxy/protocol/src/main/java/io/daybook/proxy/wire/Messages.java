@@ -8,6 +8,8 @@ import io.daybook.ledger.Replication;
 import io.daybook.proxy.proto.AppendGroup;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
+import io.daybook.proxy.proto.ArchivingConfig;
+import io.daybook.proxy.proto.ArchivingProgress;
 import io.daybook.proxy.proto.Attempt;
 import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.CompactionConfig;
@@ -31,6 +33,7 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CompactionStatus;
@@ -67,6 +70,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
+    /** The value of a limit in {@link ArchivingConfig} that keeps all segments on the bookies. */
+    private static final long KEEP_ALL = -1;
+
     /** How many appends of a producer one request can combine, unless each has one record. Each needs a frame in its batch. */
     public static final int COMBINED_APPENDS_MAX = 1_024;
 
@@ -567,7 +573,59 @@ public final class Messages {
         if (compaction != null) {
             stream.setCompaction(progress(compaction));
         }
+        ArchiveStatus archive = info.archive();
+        if (archive != null) {
+            stream.setArchive(progress(archive));
+        }
         return stream.build();
+    }
+
+    private static ArchivingProgress progress(ArchiveStatus status) {
+        ArchivingProgress.Builder progress = ArchivingProgress.newBuilder()
+                .setCopiedOffset(status.copiedOffset())
+                .setLocalOffset(status.localOffset())
+                .setCopiedBytes(status.copiedBytes())
+                .setEvictedBytes(status.evictedBytes())
+                .setUncopiedBytes(status.uncopiedBytes());
+        String failure = status.failure();
+        if (failure != null) {
+            progress.setFailure(failure);
+        }
+        return progress.build();
+    }
+
+    private static ArchiveStatus status(ArchivingProgress progress) {
+        return new ArchiveStatus(
+                progress.getCopiedOffset(),
+                progress.getLocalOffset(),
+                progress.getCopiedBytes(),
+                progress.getEvictedBytes(),
+                progress.getUncopiedBytes(),
+                progress.hasFailure() ? progress.getFailure() : null);
+    }
+
+    public static ArchivingConfig of(ArchivePolicy policy) {
+        Duration age = policy.keepLocal();
+        DataSize size = policy.keepLocalSize();
+        return ArchivingConfig.newBuilder()
+                .setEnabled(policy.enabled())
+                .setKeepLocal(age == null ? KEEP_ALL : age.toMillis())
+                .setKeepLocalSize(size == null ? KEEP_ALL : size.bytes())
+                .build();
+    }
+
+    /** Converts an archive policy, in which an unset limit means no limit. Throws Invalid if a limit is out of range. */
+    public static ArchivePolicy policy(ArchivingConfig config) {
+        long millis = config.hasKeepLocal() ? config.getKeepLocal() : KEEP_ALL;
+        long bytes = config.hasKeepLocalSize() ? config.getKeepLocalSize() : KEEP_ALL;
+        try {
+            return new ArchivePolicy(
+                    config.getEnabled(),
+                    millis == KEEP_ALL ? null : Duration.ofMillis(millis),
+                    bytes == KEEP_ALL ? null : DataSize.bytes(bytes));
+        } catch (IllegalArgumentException invalid) {
+            throw new StreamException.Invalid("archive: %s; use -1 for no limit".formatted(invalid.getMessage()));
+        }
     }
 
     private static CompactionProgress progress(CompactionStatus status) {
@@ -638,7 +696,8 @@ public final class Messages {
                         ? new StreamInfo.TopicPartition(
                                 topic.getName(), topic.getPartition(), topic.getPartitionCount())
                         : null,
-                stream.hasCompaction() ? status(stream.getCompaction()) : null);
+                stream.hasCompaction() ? status(stream.getCompaction()) : null,
+                stream.hasArchive() ? status(stream.getArchive()) : null);
     }
 
     public static Config of(StreamConfig config) {
@@ -664,6 +723,7 @@ public final class Messages {
                 .setEventTimes(config.eventTimes())
                 .setProperties(Properties.newBuilder().putAllValues(config.properties()))
                 .setCompaction(of(config.compaction()))
+                .setArchive(of(config.archive()))
                 .build();
     }
 
@@ -693,7 +753,7 @@ public final class Messages {
                     config.getEventTimes(),
                     config.getProperties().getValuesMap(),
                     config.hasCompaction() ? policy(config.getCompaction()) : CompactionPolicy.OFF,
-                    ArchivePolicy.OFF);
+                    config.hasArchive() ? policy(config.getArchive()) : ArchivePolicy.OFF);
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

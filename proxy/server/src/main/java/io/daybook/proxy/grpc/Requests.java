@@ -2,6 +2,7 @@ package io.daybook.proxy.grpc;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
+import io.daybook.proxy.proto.ArchivingConfig;
 import io.daybook.proxy.proto.CompactionConfig;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
@@ -17,6 +18,7 @@ import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamSettings;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StartPosition;
@@ -170,7 +172,21 @@ final class Requests {
         }
         addZeroableSettings(config, complete, settings);
         addCompaction(config.getCompaction(), settings);
+        addArchive(config.getArchive(), settings);
         return settings;
+    }
+
+    private static void addArchive(ArchivingConfig config, StreamSettings settings) {
+        ArchivePolicy policy = Messages.policy(config);
+        if (config.hasEnabled()) {
+            settings.archive(policy.enabled());
+        }
+        if (config.hasKeepLocal()) {
+            settings.keepLocal(policy.keepLocal());
+        }
+        if (config.hasKeepLocalSize()) {
+            settings.keepLocalSize(policy.keepLocalSize());
+        }
     }
 
     private static void addCompaction(CompactionConfig config, StreamSettings settings) {

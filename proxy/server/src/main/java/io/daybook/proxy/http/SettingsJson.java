@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** The JSON form of a stream's settings. Sizes and durations are written as on the command line. */
 final class SettingsJson {
@@ -41,9 +42,16 @@ final class SettingsJson {
             "compactionLagMax",
             "compactionDirtyRatio",
             "tombstoneRetention",
+            "archive",
+            "keepLocal",
+            "keepLocalSize",
             "properties");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
+
+    // For the limits of the archive policy, zero keeps nothing on the bookies.
+    private static final String FOREVER = "forever";
+    private static final String UNLIMITED = "unlimited";
 
     private SettingsJson() {}
 
@@ -71,6 +79,10 @@ final class SettingsJson {
         out.writeStringField("compactionLagMax", Durations.format(compaction.lagMax()));
         out.writeNumberField("compactionDirtyRatio", compaction.dirtyRatio());
         out.writeStringField("tombstoneRetention", Durations.format(compaction.tombstoneRetention()));
+        Duration keepLocal = config.archive().keepLocal();
+        out.writeBooleanField("archive", config.archive().enabled());
+        out.writeStringField("keepLocal", keepLocal == null ? FOREVER : Durations.format(keepLocal));
+        out.writeStringField("keepLocalSize", Objects.toString(config.archive().keepLocalSize(), UNLIMITED));
         if (!config.properties().isEmpty()) {
             out.writeObjectFieldStart("properties");
             for (Map.Entry<String, String> property : config.properties().entrySet()) {
@@ -92,7 +104,7 @@ final class SettingsJson {
         ExactInteger initialOffset = new ExactInteger("initialOffset");
         for (String field = in.nextField(); field != null; field = in.nextField()) {
             try {
-                // As in JSON Merge Patch, null removes a retention limit, the maximum lag or a property. The other
+                // As in JSON Merge Patch, null removes an optional limit or a property. The other
                 // settings cannot be removed.
                 switch (field) {
                     case "replication" -> {
@@ -122,6 +134,9 @@ final class SettingsJson {
                         settings.compactionLagMax(in.isNull() ? Duration.ZERO : duration(in, field));
                     case "compactionDirtyRatio" -> settings.compactionDirtyRatio(ratio(in, field));
                     case "tombstoneRetention" -> settings.tombstoneRetention(duration(in, field));
+                    case "archive" -> settings.archive(in.bool(field));
+                    case "keepLocal" -> settings.keepLocal(isNoLimit(in, field) ? null : duration(in, field));
+                    case "keepLocalSize" -> settings.keepLocalSize(isNoLimit(in, field) ? null : size(in, field));
                     case "properties" -> readProperties(in, settings);
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }
@@ -130,6 +145,10 @@ final class SettingsJson {
             }
         }
         return initialOffset.isPresent() ? settings.initialOffset(initialOffset.value()) : settings;
+    }
+
+    private static boolean isNoLimit(JsonInput in, String field) throws IOException {
+        return in.isNull() || List.of(FOREVER, UNLIMITED).contains(in.stringOrNumber(field));
     }
 
     private static void readProperties(JsonInput in, StreamSettings settings) throws IOException {

@@ -2,6 +2,7 @@ package io.daybook.proxy.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.daybook.proxy.service.CursorStatus;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.StreamInfo;
@@ -44,6 +45,11 @@ final class StreamJson {
             out.writeFieldName("compaction");
             write(out, compaction);
         }
+        ArchiveStatus archive = info.archive();
+        if (archive != null) {
+            out.writeFieldName("archive");
+            write(out, archive);
+        }
         out.writeFieldName("settings");
         SettingsJson.write(out, info.config());
         out.writeEndObject();
@@ -56,6 +62,19 @@ final class StreamJson {
         out.writeBooleanField("requested", status.requested());
         out.writeNumberField("passPercent", status.passPercent());
         JsonBytes.writeLong(out, "passEnd", status.passEnd());
+        if (status.failure() != null) {
+            out.writeStringField("failure", status.failure());
+        }
+        out.writeEndObject();
+    }
+
+    private static void write(JsonGenerator out, ArchiveStatus status) throws IOException {
+        out.writeStartObject();
+        JsonBytes.writeLong(out, "copiedOffset", status.copiedOffset());
+        JsonBytes.writeLong(out, "localOffset", status.localOffset());
+        out.writeNumberField("copiedBytes", status.copiedBytes());
+        out.writeNumberField("evictedBytes", status.evictedBytes());
+        out.writeNumberField("uncopiedBytes", status.uncopiedBytes());
         if (status.failure() != null) {
             out.writeStringField("failure", status.failure());
         }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.daybook.base.config.DataSize;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
@@ -47,6 +48,11 @@ public final class StreamSettings {
     private @Nullable Duration compactionLagMax;
     private @Nullable Double compactionDirtyRatio;
     private @Nullable Duration tombstoneRetention;
+    private @Nullable Boolean archive;
+    private boolean hasKeepLocal;
+    private @Nullable Duration keepLocal;
+    private boolean hasKeepLocalSize;
+    private @Nullable DataSize keepLocalSize;
     private @Nullable Map<String, String> properties;
     private final Map<String, @Nullable String> propertyChanges = new TreeMap<>();
 
@@ -182,6 +188,26 @@ public final class StreamSettings {
         return this;
     }
 
+    /** Sets whether closed segments are copied to the archive. */
+    public StreamSettings archive(boolean value) {
+        archive = value;
+        return this;
+    }
+
+    /** Sets how long a copied segment stays on the bookies; null for no limit. */
+    public StreamSettings keepLocal(@Nullable Duration value) {
+        hasKeepLocal = true;
+        keepLocal = value;
+        return this;
+    }
+
+    /** Sets how much of the newest closed segments stays on the bookies; null for no limit. */
+    public StreamSettings keepLocalSize(@Nullable DataSize value) {
+        hasKeepLocalSize = true;
+        keepLocalSize = value;
+        return this;
+    }
+
     /** Replaces all properties. */
     public StreamSettings properties(Map<String, String> value) {
         properties = Map.copyOf(value);
@@ -196,31 +222,34 @@ public final class StreamSettings {
 
     /** Returns whether every setting is set, so that the result of {@link #applyTo} does not depend on its argument. */
     boolean isComplete() {
-        return Stream.of(
-                        ensemble,
-                        writeQuorum,
-                        ackQuorum,
-                        digestType,
-                        codec,
-                        txidMode,
-                        initialOffset,
-                        segmentSizeMax,
-                        segmentAgeMax,
-                        recordSizeMax,
-                        batchSizeMax,
-                        retentionAge,
-                        retentionSize,
-                        retentionWaits,
-                        retentionWaitsSizeMax,
-                        fenceRequired,
-                        eventTimes,
-                        compact,
-                        compactionLagMin,
-                        compactionLagMax,
-                        compactionDirtyRatio,
-                        tombstoneRetention,
-                        properties)
-                .allMatch(Objects::nonNull);
+        return hasKeepLocal
+                && hasKeepLocalSize
+                && Stream.of(
+                                ensemble,
+                                writeQuorum,
+                                ackQuorum,
+                                digestType,
+                                codec,
+                                txidMode,
+                                initialOffset,
+                                segmentSizeMax,
+                                segmentAgeMax,
+                                recordSizeMax,
+                                batchSizeMax,
+                                retentionAge,
+                                retentionSize,
+                                retentionWaits,
+                                retentionWaitsSizeMax,
+                                fenceRequired,
+                                eventTimes,
+                                compact,
+                                compactionLagMin,
+                                compactionLagMax,
+                                compactionDirtyRatio,
+                                tombstoneRetention,
+                                archive,
+                                properties)
+                        .allMatch(Objects::nonNull);
     }
 
     /**
@@ -257,6 +286,10 @@ public final class StreamSettings {
                             requireNonNullElse(compactionLagMax, compaction.lagMax()),
                             requireNonNullElse(compactionDirtyRatio, compaction.dirtyRatio()),
                             requireNonNullElse(tombstoneRetention, compaction.tombstoneRetention())))
+                    .archive(new ArchivePolicy(
+                            requireNonNullElse(archive, base.archive().enabled()),
+                            hasKeepLocal ? keepLocal : base.archive().keepLocal(),
+                            hasKeepLocalSize ? keepLocalSize : base.archive().keepLocalSize()))
                     .retention(new Retention(
                             requireNonNullElse(retentionAge, retention.ageMax()),
                             requireNonNullElse(retentionSize, retention.sizeMax()),
