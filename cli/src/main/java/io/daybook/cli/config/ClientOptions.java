@@ -93,6 +93,18 @@ public final class ClientOptions {
         return config;
     }
 
+    /** Reads the settings of a command that uses an archive without a cluster. */
+    public ArchiveConfig readForArchive() {
+        for (String key : settings.keySet()) {
+            if (!key.startsWith("client.archive.")) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "--set %s has no effect with --archive; only client.archive settings apply".formatted(key));
+            }
+        }
+        return read().archive();
+    }
+
     /** Returns the metadata URI in {@code settings}, or null if it is left at its default. */
     public static @Nullable String cluster(List<ConfigSetting> settings) {
         for (ConfigSetting setting : settings) {

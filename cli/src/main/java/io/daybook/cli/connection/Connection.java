@@ -29,16 +29,20 @@ import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.net.ConnectException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +59,7 @@ public final class Connection implements AutoCloseable {
     private final WriterConfig streams;
     private final ArchiveConfig archive;
 
+    private final List<Archive> archives = new ArrayList<>();
     private @Nullable LedgerClient ledgers;
 
     private Connection(Cluster cluster, ClientConfig config, WriterConfig streams, ArchiveConfig archive) {
@@ -189,6 +194,15 @@ public final class Connection implements AutoCloseable {
 
     public ArchiveConfig archiveConfig() {
         return archive;
+    }
+
+    /** Returns the metadata of a namespace's streams, with its archive, which runs on {@link #loop} until this connection is closed. */
+    public StreamNodes streamNodes(String root, String name) {
+        StreamNodes nodes = new StreamNodes(
+                        store(), binding(root, name).resolve().join())
+                .withArchive(archive, new Metrics(), loop());
+        archives.add(Objects.requireNonNull(nodes.archive()));
+        return nodes;
     }
 
     /** Opens a view of the store that is bound to this cluster, and so knows of restores. The caller must close it. */
@@ -338,6 +352,7 @@ public final class Connection implements AutoCloseable {
 
     @Override
     public void close() {
+        archives.forEach(Archive::close);
         if (ledgers != null) {
             ledgers.close();
         }

@@ -107,6 +107,12 @@ public final class DevCommand implements Callable<Integer> {
     private boolean tls;
 
     @Option(
+            names = "--no-archive",
+            description =
+                    "do not create an archive in the data directory, so that 'archive init' can choose another store")
+    private boolean noArchive;
+
+    @Option(
             names = "--set",
             paramLabel = "KEY=VALUE",
             description =
@@ -179,7 +185,8 @@ public final class DevCommand implements Callable<Integer> {
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());
-                ProxyProcess proxy = startProxy(cluster.uri().toString(), client, clientSettings, proxyConfig)) {
+                ProxyProcess proxy =
+                        startProxy(cluster.uri().toString(), client, clientSettings, proxyConfig, directory)) {
             admins.serve(cluster);
             lastAddress.save(proxy.address());
             Optional<HostPort> kafka = proxy.kafkaAddress();
@@ -210,9 +217,12 @@ public final class DevCommand implements Callable<Integer> {
 
     /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
     private ProxyProcess startProxy(
-            String uri, ClientConfig client, ClientOptions.Settings clientSettings, ProxyConfig proxy) {
+            String uri, ClientConfig client, ClientOptions.Settings clientSettings, ProxyConfig proxy, Path directory)
+            throws IOException {
         WriterConfig streams = clientSettings.streams();
         try (Connection connection = Connection.open(uri, client, streams, clientSettings.archive())) {
+            DevArchive archive = new DevArchive(connection, directory);
+            archive.relocate();
             if (BackupCalls.rollback(connection) != Rollback.NONE) {
                 BackupCalls.repair(connection, streams, false);
                 System.err.println(
@@ -222,6 +232,11 @@ public final class DevCommand implements Callable<Integer> {
                     .join();
             if (restore != null && !restore.reconciled()) {
                 System.err.println("some streams reject writers until you run " + BackupCalls.restoreCommand(restore));
+            }
+            if (noArchive) {
+                archive.checkAbsent();
+            } else {
+                archive.createIfPermitted();
             }
         }
         // These settings were validated with those of the bookies.

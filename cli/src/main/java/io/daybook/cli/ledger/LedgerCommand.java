@@ -443,6 +443,9 @@ public final class LedgerCommand extends CommandGroup {
                     || !(segment.state() == SegmentInfo.State.OPEN || segment.state() == SegmentInfo.State.CLOSED)) {
                 return "";
             }
+            if (segment.copy() != null) {
+                return "; the stream still lists it, and its readers use the copy in the archive instead";
+            }
             return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d'"
                     .formatted(usage.stream(), segment.seq());
         }

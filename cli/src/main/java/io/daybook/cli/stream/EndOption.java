@@ -25,7 +25,7 @@ final class EndOption {
             names = "--to",
             paramLabel = "POSITION",
             description =
-                    "stop after the record at this offset, or the last record up to this time (inclusive); takes the forms of --from, where cursor:NAME is the last record that the cursor has consumed")
+                    "stop after the record at this offset, or the last record up to this time or txid (inclusive); takes the forms of --from, where cursor:NAME is the last record that the cursor has consumed")
     private @Nullable ReadPosition to;
 
     boolean isGiven() {
@@ -44,6 +44,11 @@ final class EndOption {
 
     /** Rejects a future time for a command that waits for records, because that time has no offset yet. */
     void checkNotInFuture() {
+        if (to != null && to.start().kind() == Kind.TXID) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--to cannot wait for a txid; give an offset, or use 'stream read' without --follow");
+        }
         if (to != null && to.start().kind() == Kind.TIME && to.start().value() > SystemClock.INSTANCE.millis()) {
             throw new CommandFailure(
                     ExitCode.USAGE,
@@ -64,6 +69,10 @@ final class EndOption {
         StartPosition last = Objects.requireNonNull(to).start();
         return switch (last.kind()) {
             case OFFSET -> last.value() == Long.MAX_VALUE ? UNBOUNDED : last.value() + 1;
+            case TXID ->
+                offsetOf(
+                        last.value() == Long.MAX_VALUE ? StartPosition.tail() : StartPosition.txid(last.value() + 1),
+                        stream);
             case HEAD -> offsetOf(last, stream) + 1;
             case TIME -> offsetOf(StartPosition.time(Instant.ofEpochMilli(last.value() + 1)), stream);
             // The tail and a cursor both point behind a record.

@@ -10,7 +10,8 @@ import java.util.Locale;
 /** Parses and formats the stream positions that options accept. */
 public final class Positions {
     /** The accepted forms of a position, for help texts and error messages. */
-    static final String SYNTAX = "head, tail, an offset, a time such as 2026-12-18T02:37:00Z or -10m, or cursor:NAME";
+    static final String SYNTAX =
+            "head, tail, an offset, a time such as 2026-12-18T02:37:00Z or -10m, txid:N, or cursor:NAME";
 
     private Positions() {}
 
@@ -25,6 +26,9 @@ public final class Positions {
             return StartPosition.cursor(argument.substring("cursor:".length()));
         }
         try {
+            if (argument.startsWith("txid:")) {
+                return StartPosition.txid(Long.parseLong(argument.substring("txid:".length())));
+            }
             if (!argument.isEmpty() && argument.chars().allMatch(c -> c >= '0' && c <= '9')) {
                 return StartPosition.offset(Long.parseLong(argument));
             }
@@ -43,6 +47,7 @@ public final class Positions {
         return switch (position.kind()) {
             case TIME -> Instant.ofEpochMilli(position.value()).toString();
             case CURSOR -> "cursor " + position.cursor();
+            case TXID -> "txid " + position.value();
             case OFFSET -> "offset " + position.value();
             default -> "the " + position.kind().name().toLowerCase(Locale.ROOT);
         };

@@ -1,6 +1,9 @@
 package io.daybook.cli.stream;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
@@ -12,7 +15,7 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
@@ -22,11 +25,15 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.writer.TailCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
@@ -38,7 +45,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "check",
         description =
-                "Checks a stream's metadata against its ledgers. It also reads the data that the next writer needs to open the stream. Exits with 7 if it finds a problem.",
+                "Checks a stream's metadata against its ledgers, and against the archive for evicted segments. It also reads the data that the next writer needs to open the stream. Exits with 7 if it finds a problem.",
         footer = {"", "Example: daybook stream check numbers --records"})
 final class StreamCheck extends ConnectedCommand {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
@@ -71,9 +78,18 @@ final class StreamCheck extends ConnectedCommand {
             for (StreamInfo.Segment segment : info.segments()) {
                 check(segment, connection, problems);
             }
+            StreamNodes nodes = connection.streamNodes(namespace.root, namespace.name);
+            if (info.archive() != null) {
+                problems.addAll(checkEvicted(stream, nodes, connection.loop()));
+            }
             if (problems.isEmpty()) {
                 read = records ? read(stream, info, problems) : 0;
-                problems.addAll(checkTail(stream, connection));
+                problems.addAll(TailCheck.run(
+                                readMetadata(stream, nodes, connection.loop()),
+                                connection.ledgers(),
+                                connection.checkedClock(),
+                                connection.loop())
+                        .join());
             }
             if (output.json()) {
                 JsonOutput.print(new Findings(name, info.segments().size(), read, problems));
@@ -93,6 +109,9 @@ final class StreamCheck extends ConnectedCommand {
                     .formatted(segment.sequence(), segment.startOffset(), segment.endOffset()));
             return;
         }
+        if (segment.ledger() < 0) {
+            return;
+        }
         LedgerMetadata ledger =
                 Connection.joinUnlessDeleted(connection.ledgers().metadata(new LedgerId(segment.ledger())));
         if (ledger == null) {
@@ -106,17 +125,44 @@ final class StreamCheck extends ConnectedCommand {
         }
     }
 
-    private List<String> checkTail(LogStream stream, Connection connection) {
-        NamespaceLayout layout =
-                connection.binding(namespace.root, namespace.name).resolve().join();
-        Versioned<StreamMetadata> found = new StreamNodes(connection.store(), layout)
-                .readLinearizable(stream.id(), connection.loop())
-                .join();
+    private List<String> checkEvicted(LogStream stream, StreamNodes nodes, Loop loop) {
+        List<SegmentInfo> evicted = evicted(readMetadata(stream, nodes, loop));
+        if (evicted.isEmpty()) {
+            return List.of();
+        }
+        ArchiveCatalog catalog = new ArchiveCatalog(Objects.requireNonNull(nodes.archive()));
+        Map<String, String> problems;
+        try {
+            problems = Async.on(loop, () -> catalog.copies(stream.id(), copy -> true))
+                    .join()
+                    .problems(evicted);
+        } catch (CompletionException failure) {
+            if (Futures.cause(failure) instanceof ObjectStoreException refused) {
+                return List.of("the evicted segments cannot be read now: " + refused.getMessage());
+            }
+            throw failure;
+        }
+        // A copy is also missing if its segment has just been removed.
+        return evicted(readMetadata(stream, nodes, loop)).stream()
+                .filter(segment -> problems.containsKey(segment.copy()))
+                .map(segment -> "segment %d is evicted, but %s".formatted(segment.seq(), problems.get(segment.copy())))
+                .toList();
+    }
+
+    private static List<SegmentInfo> evicted(StreamMetadata stream) {
+        return stream.segments().stream()
+                .filter(segment ->
+                        segment.evicted() && segment.copy() != null && ArchiveState.isRetained(stream, segment))
+                .toList();
+    }
+
+    private StreamMetadata readMetadata(LogStream stream, StreamNodes nodes, Loop loop) {
+        Versioned<StreamMetadata> found =
+                nodes.readLinearizable(stream.id(), loop).join();
         if (found == null) {
             throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s was deleted during the check".formatted(name));
         }
-        return TailCheck.run(found.value(), connection.ledgers(), connection.checkedClock(), connection.loop())
-                .join();
+        return found.value();
     }
 
     /** Reads the records up to the first damaged or lost one, and returns their number. */

@@ -13,6 +13,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.SpaceNotes;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.proxy.ProxyClient;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.LogStream;
@@ -66,6 +67,11 @@ public final class StreamCommand extends CommandGroup {
 
         @Override
         public final Integer call() throws Exception {
+            ArchiveUriOption archive = archiveUri();
+            if (archive != null && archive.isGiven()) {
+                check();
+                return archive.run(client, this::run);
+            }
             String proxies = proxy;
             if (proxies == null) {
                 return super.call();
@@ -94,6 +100,16 @@ public final class StreamCommand extends CommandGroup {
 
         /** Runs before {@link #run(Namespace)}, unless the command goes through a proxy. */
         void prepare(Connection connection) {}
+
+        /** Returns the option of a command that can also work without a cluster. */
+        @Nullable
+        ArchiveUriOption archiveUri() {
+            return null;
+        }
+
+        final StreamNodes streamNodes(Connection connection) {
+            return connection.streamNodes(namespace.root, namespace.name);
+        }
 
         final boolean throughProxy() {
             return proxy != null;
@@ -254,6 +270,15 @@ public final class StreamCommand extends CommandGroup {
                     "Prints a stream's offsets, settings, owner and segments. For all partitions of a Kafka topic, use 'topic describe'.",
             footer = {"", "Example: daybook stream info orders"})
     static final class Info extends SingleStreamCommand {
+
+        @Mixin
+        private final ArchiveUriOption archive = new ArchiveUriOption();
+
+        @Override
+        ArchiveUriOption archiveUri() {
+            return archive;
+        }
+
         @Override
         int run(Namespace namespace) {
             LogStream stream = open(namespace);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code daybook stream list}: lists the names of streams, or a summary of each. */
@@ -34,6 +35,14 @@ final class StreamList extends StreamCommand.Base {
             description =
                     "also print each stream's records, the stored size of one replica, its cursors, the lag of the slowest cursor in records, and its retention")
     private boolean detailed;
+
+    @Mixin
+    private final ArchiveUriOption archive = new ArchiveUriOption();
+
+    @Override
+    ArchiveUriOption archiveUri() {
+        return archive;
+    }
 
     record StreamName(String name) {}
 

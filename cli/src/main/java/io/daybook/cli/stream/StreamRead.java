@@ -12,6 +12,7 @@ import io.daybook.stream.metadata.CompactionState;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code daybook stream read}: prints the records up to the current tail. */
@@ -39,6 +40,14 @@ final class StreamRead extends StreamPrinter {
 
     @Option(names = "--follow", description = "continue with new records, as 'stream tail' does")
     private boolean follow;
+
+    @Mixin
+    private final ArchiveUriOption archive = new ArchiveUriOption();
+
+    @Override
+    ArchiveUriOption archiveUri() {
+        return archive;
+    }
 
     @Override
     protected void check() {

@@ -33,4 +33,8 @@ public final class ConfirmOptions {
         }
         return true;
     }
+
+    public boolean isDryRun() {
+        return dryRun;
+    }
 }

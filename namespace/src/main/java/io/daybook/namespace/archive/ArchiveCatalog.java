@@ -26,6 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** Describes streams from the archive alone. Confined to the archive's loop; promises fail as the reads of {@link Archive} do. */
 public record ArchiveCatalog(Archive archive) {
     private static final Pattern INFO_KEY = Pattern.compile(ArchiveFormat.STREAMS + "([0-9a-f]{16})/info");
+    private static final Pattern STREAM_KEY = Pattern.compile(ArchiveFormat.STREAMS + "(?!0+/)([0-9a-f]{16})/.+");
     private static final int PARALLELISM = 16;
 
     /**
@@ -51,7 +53,25 @@ public record ArchiveCatalog(Archive archive) {
     public record Copy(SegmentInfo segment, long head, boolean complete, long writtenMillis) {}
 
     /** @param damaged the reason for each copy whose index exists, but is invalid */
-    public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {}
+    public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {
+        /** Returns what is wrong with the copies of {@code segments}, by copy. Damage within a block is not detected. */
+        public Map<String, String> problems(List<SegmentInfo> segments) {
+            Map<String, String> problems = new TreeMap<>();
+            segments.stream()
+                    .map(SegmentInfo::copy)
+                    .filter(Objects::nonNull)
+                    .forEach(copy -> problems.put(
+                            copy,
+                            damaged.getOrDefault(
+                                    copy, "the index of copy %s is missing from the archive".formatted(copy))));
+            valid.forEach(found -> problems.computeIfPresent(
+                    Objects.requireNonNull(found.segment().copy()),
+                    (copy, missing) -> found.complete()
+                            ? null
+                            : "an object of copy %s is missing from the archive, or too short".formatted(copy)));
+            return problems;
+        }
+    }
 
     /** What a listing shows of one copy. */
     private static final class Listed {
@@ -87,6 +107,12 @@ public record ArchiveCatalog(Archive archive) {
                     }
                 })
                 .thenApply(done -> ids.stream().map(StreamId::parse).toList());
+    }
+
+    /** Returns the stream that an object belongs to, or null if the key has another form. */
+    public static @Nullable StreamId streamOf(String key) {
+        Matcher matcher = STREAM_KEY.matcher(key);
+        return matcher.matches() ? StreamId.parse(matcher.group(1)) : null;
     }
 
     public Promise<ArchiveStreamInfo> info(StreamId stream) {
@@ -139,7 +165,8 @@ public record ArchiveCatalog(Archive archive) {
                         });
     }
 
-    private Promise<Void> list(String prefix, Consumer<ObjectStore.Item> consumer) {
+    /** Visits the objects below a prefix. Fails unless the right store has responded. */
+    public Promise<Void> list(String prefix, Consumer<ObjectStore.Item> consumer) {
         return archive.checkIdentity()
                 .thenCompose(right -> archive.forEachPage(prefix, page -> {
                     page.forEach(consumer);

@@ -546,7 +546,7 @@ record NamedStream(
                 .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of(), OptionalLong.empty())));
     }
 
-    private static CursorInfo info(String name, CursorRecord cursor) {
+    static CursorInfo info(String name, CursorRecord cursor) {
         return new CursorInfo(
                 name,
                 cursor.getOffset(),

@@ -1,5 +1,6 @@
 package io.daybook.namespace.retention;
 
+import io.daybook.base.Internal;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
@@ -136,7 +137,8 @@ public final class RecordDeletion {
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
-                .thenCompose(before -> checkNoIntactCopy(before, seq).thenApply(checked -> before))
+                .thenCompose(before ->
+                        checkNoIntactCopy(before, seq, streams.archive(), loop).thenApply(checked -> before))
                 .thenCompose(before -> handle.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
                         .thenCompose(after -> {
@@ -151,10 +153,16 @@ public final class RecordDeletion {
                         }));
     }
 
-    private Promise<Void> checkNoIntactCopy(StreamMetadata stream, long seq) {
+    /**
+     * Fails with Invalid if the archive has an intact copy of a segment, which must then not be given up.
+     *
+     * @hidden
+     */
+    @Internal
+    public static Promise<Void> checkNoIntactCopy(
+            StreamMetadata stream, long seq, @Nullable Archive archive, Loop loop) {
         SegmentInfo segment = stream.segment(seq);
         String copy = segment != null && ArchiveState.isRetained(stream, segment) ? segment.copy() : null;
-        Archive archive = streams.archive();
         if (copy == null || archive == null) {
             return loop.completed(null);
         }

@@ -6,6 +6,7 @@ import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
@@ -41,7 +42,7 @@ public final class StreamReaders {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final StreamMetadataStore store;
-    private final LedgerClient ledgers;
+    private final @Nullable LedgerClient ledgers;
     private final ReaderConfig config;
     private final Loops loops;
     private final ToLongFunction<StreamId> knownTail;
@@ -66,12 +67,27 @@ public final class StreamReaders {
             ReaderConfig config,
             Loops loops,
             ToLongFunction<StreamId> knownTail) {
+        this(store, ledgers, ledgers::metrics, config, loops, knownTail);
+    }
+
+    /** Returns a factory for streams whose segments are all evicted, which needs no cluster. */
+    public static StreamReaders withoutLedgers(StreamMetadataStore store, ReaderConfig config, Loops loops) {
+        return new StreamReaders(store, null, Metrics::new, config, loops, stream -> 0);
+    }
+
+    private StreamReaders(
+            StreamMetadataStore store,
+            @Nullable LedgerClient ledgers,
+            Supplier<Metrics> registry,
+            ReaderConfig config,
+            Loops loops,
+            ToLongFunction<StreamId> knownTail) {
         this.store = store;
         this.ledgers = ledgers;
         this.config = config;
         this.loops = loops;
         this.knownTail = knownTail;
-        this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(ledgers.metrics()));
+        this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(registry.get()));
     }
 
     /** Returns the budget of these readers, which the writers of the same client share. */
@@ -203,7 +219,10 @@ public final class StreamReaders {
         return new Source(
                 stream,
                 handle,
-                new DirectLedgers(ledgers, handle::sessionId, memory.newReader(), loop),
+                ledgers == null
+                        ? ledger -> loop.failed(new StreamException.Unsupported(
+                                "cannot read ledger %s without a cluster".formatted(ledger), null))
+                        : new DirectLedgers(ledgers, handle::sessionId, memory.newReader(), loop),
                 () -> handle.read(Deadline.after(loop.clock(), TIMEOUT)),
                 () -> queryTail(stream, handle, loop, false),
                 metadata -> false);

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public final class TailQuery {
     private static final long RETRY_BACKOFF_NANOS = 100_000_000;
 
     private final StreamMetadataHandle metadataHandle;
-    private final LedgerClient ledgers;
+    private final @Nullable LedgerClient ledgers;
     private final Loop loop;
     private final Deadline deadline;
     private final Promise<Tail> result;
@@ -48,7 +49,7 @@ public final class TailQuery {
 
     private TailQuery(
             StreamMetadataHandle metadataHandle,
-            LedgerClient ledgers,
+            @Nullable LedgerClient ledgers,
             Loop loop,
             Duration timeout,
             boolean skipsDeleted) {
@@ -92,7 +93,7 @@ public final class TailQuery {
 
     /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
     public static Promise<Tail> run(
-            StreamMetadataHandle metadataHandle, LedgerClient ledgers, Loop loop, Duration timeout) {
+            StreamMetadataHandle metadataHandle, @Nullable LedgerClient ledgers, Loop loop, Duration timeout) {
         return run(metadataHandle, ledgers, loop, timeout, false);
     }
 
@@ -103,7 +104,7 @@ public final class TailQuery {
      */
     static Promise<Tail> run(
             StreamMetadataHandle metadataHandle,
-            LedgerClient ledgers,
+            @Nullable LedgerClient ledgers,
             Loop loop,
             Duration timeout,
             boolean skipsDeleted) {
@@ -163,7 +164,10 @@ public final class TailQuery {
         }
         SegmentInfo segment = openSegments.get(0);
         Futures.whenDone(
-                ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)), loop, (reader, failure) -> {
+                Objects.requireNonNull(ledgers, "an open segment needs a ledger client")
+                        .open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)),
+                loop,
+                (reader, failure) -> {
                     if (skipsDeleted && failure instanceof LedgerException.NoSuchLedger) {
                         onNotFound(metadata, openSegments, end, failure);
                         return;

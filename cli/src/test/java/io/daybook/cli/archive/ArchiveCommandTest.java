@@ -1,0 +1,289 @@
+package io.daybook.cli.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Awaiting;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.CommandOutcome;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.Daybook;
+import io.daybook.namespace.LogWriter;
+import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.RewriteLimits;
+import io.daybook.namespace.summary.ScanConfig;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.TxidMode;
+import io.daybook.stream.archive.ArchiveConfig;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.proto.ArchiveIndex;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import io.daybook.stream.metadata.proto.StreamState;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+@SuppressWarnings("NullAway.Init") // JUnit sets them
+@Tag("cli")
+class ArchiveCommandTest {
+    @TempDir
+    static Path root;
+
+    private static EmbeddedBookies cluster;
+    private static ProxyProcess proxy;
+    private static Daybook daybook;
+
+    @TempDir
+    Path snapshot;
+
+    @BeforeAll
+    static void start() {
+        cluster = EmbeddedBookies.start(3);
+        daybook = Daybook.connect(cluster.uri().toString());
+        run("archive status").assertFailed(ExitCode.NOT_FOUND, "archive init");
+        try (Connection connection = Connection.open(cluster.uri().toString(), ClientConfig.DEFAULT);
+                SameClusterStore store = connection.openBoundStore()) {
+            new ArchiveSetup(
+                            store,
+                            NamespaceLayout.of("/daybook", "default"),
+                            ArchiveConfig.DEFAULT,
+                            new SecureEntropy(),
+                            connection.loop())
+                    .init(root.toString())
+                    .join();
+        }
+        ok(run("stream create empty --archive on"));
+        run("archive run").assertFailed(ExitCode.UNAVAILABLE, "no janitor runs");
+        proxy = ProxyProcess.start(new ProxyProcess.Config(
+                cluster.uri(),
+                ClientConfig.DEFAULT,
+                NamespaceConfig.DEFAULT,
+                ProxyConfig.DEFAULT,
+                ScanConfig.DEFAULT,
+                RewriteLimits.DEFAULT));
+        Awaiting.until("the janitor has started", () -> run("archive run").code() == ExitCode.OK);
+        fill("s", ArchivePolicy.ON.withKeepLocal(Duration.ZERO));
+    }
+
+    @AfterAll
+    static void stop() {
+        daybook.close();
+        proxy.close();
+        cluster.close();
+    }
+
+    @Test
+    void appliesOrRejectsTheSettings() {
+        run("stream create set --keep-local 1d").assertFailed(ExitCode.USAGE, "--archive on");
+        run("stream create set --archive on --keep-local never").assertFailed(ExitCode.USAGE, "forever");
+        assertThat(ok(run("stream create set --archive on --keep-local 1d --keep-local-size 1GiB")))
+                .contains("on (keep local 1d, size 1GiB)");
+        assertThat(ok(run("stream config set --archive off --keep-local forever")))
+                .contains("off (keep local forever, size 1GiB)");
+        run("archive run set").assertFailed(ExitCode.REFUSED, "--archive on");
+    }
+
+    @Test
+    void commandsAcceptEvictedSegments() {
+        assertThat(ok(run("stream info s -o json"))).contains("\"copiedOffset\":6,\"localOffset\":4", "\"ledger\":-1");
+        assertThat(ok(run("archive status s -o json"))).contains("\"store\":\"ok\"", "\"uncopiedBytes\":0");
+        ok(run("stream check s --records"));
+        run("stream force-close s --segment 1 --dry-run").assertFailed(ExitCode.REFUSED, "intact copy");
+    }
+
+    @Test
+    void readsWithoutACluster() throws IOException {
+        snapshot("s");
+        snapshot("empty");
+        assertThat(ok(offline("list"))).isEqualTo("empty s");
+        assertThat(ok(offline("info s -o json"))).contains("\"tail\":6,\"firstTxid\":10,\"lastTxid\":60");
+        assertThat(ok(offline("read empty"))).isEmpty();
+        assertThat(ok(offline("read s --from -1h"))).isEqualTo("0 1 2 3 4 5");
+        assertThat(ok(offline("read s --from txid:15 --to txid:40"))).isEqualTo("1 2 3");
+        assertThat(ok(offline("read s --last 3 --to 4"))).isEqualTo("3 4");
+        offline("read s --follow").assertFailed(ExitCode.USAGE, "needs a cluster");
+    }
+
+    @Test
+    void reportsDamageWithoutACluster() throws IOException {
+        Path stream = snapshot("s");
+        snapshot("empty");
+        Files.writeString(copyAt(stream, 2).resolve("index"), "damaged");
+        CommandOutcome read = offline("read s");
+        assertThat(read.lines()).containsExactly("0", "1");
+        assertThat(read.code()).isEqualTo(ExitCode.FAILED);
+        assertThat(read.err()).contains("is damaged", "lacks offsets 2 to 3");
+        Files.delete(stream.resolve("info"));
+        assertThat(problems(offline("list")))
+                .contains("empty", stream.getFileName().toString());
+        assertThat(problems(offline("read --from 4 " + stream.getFileName()))).isEqualTo("4 5");
+        ok(offline("info empty"));
+    }
+
+    @Test
+    void hidesDeletedStreamsAndOlderStreamsOfTheSameName() throws IOException {
+        Path older = snapshot("empty").resolve("info");
+        ArchiveStreamInfo.Builder info =
+                ArchiveFormat.decode("info", Files.readAllBytes(older), ArchiveStreamInfo.parser()).toBuilder();
+        snapshot("s");
+        info.getStreamBuilder().setName("s");
+        Files.write(older, ArchiveFormat.encode(info.build()));
+        assertThat(ok(offline("read s --last 1"))).isEqualTo("5");
+        info.getStreamBuilder().setName("deleted").setState(StreamState.DELETING);
+        Files.write(older, ArchiveFormat.encode(info.build()));
+        assertThat(ok(offline("list"))).isEqualTo("s");
+    }
+
+    @Test
+    void repairsCopiesThatStillHaveALedger() throws IOException {
+        Path stream = fill("damaged", ArchivePolicy.ON.withKeepLocal(Duration.ZERO));
+        Path local = copyAt(stream, 4).resolve("0");
+        Files.write(local, new byte[(int) Files.size(local)]);
+        ok(run("archive check damaged"));
+        Files.delete(stream.resolve("info"));
+        assertThat(ok(run("archive check damaged --checksums --repair"))).contains("repaired: 2");
+        ok(run("archive run damaged"));
+        ok(run("archive check damaged --checksums"));
+        Files.delete(copyAt(stream, 0).resolve("0"));
+        assertThat(problems(run("archive check damaged --repair"))).contains("force-close");
+        assertThat(problems(run("stream check damaged"))).contains("segment 1 is evicted");
+    }
+
+    @Test
+    void deletesPossiblyUniqueRecordsOnlyById() throws IOException {
+        Path stream = fill("unlisted", ArchivePolicy.ON);
+        Path original = copyAt(stream, 4);
+        Path duplicate = unlistedCopy(original, "aa", 6);
+        Path longer = unlistedCopy(original, "bb", 8);
+        Path unknown = Files.writeString(
+                Files.createDirectory(root.resolve("streams/00000000000000ff")).resolve("info"), "x");
+        run("archive check --delete-unlisted").assertFailed(ExitCode.USAGE, "--yes");
+        assertThat(ok(run("archive check unlisted --delete-unlisted --dry-run")))
+                .contains("would delete");
+        assertThat(duplicate).exists();
+        assertThat(run("archive check --delete-unlisted --yes -o json").jsonLines())
+                .isGreaterThan(3);
+        assertThat(List.of(duplicate, longer, unknown))
+                .filteredOn(Files::exists)
+                .containsExactly(longer, unknown);
+        ok(run("archive check --delete-unlisted --yes --id 00000000000000ff"));
+        ok(run("archive check --delete-unlisted --yes --id " + stream.getFileName()));
+        assertThat(List.of(longer, unknown)).noneMatch(Files::exists);
+        ok(run("archive check unlisted --checksums"));
+    }
+
+    @Test
+    void changesNothingAfterATakeover() throws IOException {
+        Path generation = Files.writeString(root.resolve("generations/2-ab"), "newer");
+        try {
+            run("archive check --delete-unlisted --yes").assertFailed(ExitCode.REFUSED, "taken it over");
+            run("archive run empty").assertFailed(ExitCode.FAILED, "taken it over");
+            assertThat(run("archive status").code()).isEqualTo(ExitCode.REFUSED);
+        } finally {
+            Files.delete(generation);
+        }
+        ok(run("archive run empty"));
+    }
+
+    /** Archives three segments of two records, and returns the stream's directory. */
+    private static Path fill(String name, ArchivePolicy policy) {
+        StreamId id = daybook.namespace()
+                .create(name, StreamConfig.DEFAULT.withArchive(policy).withTxidMode(TxidMode.APPLICATION))
+                .join()
+                .id();
+        for (int first = 0; first < 6; first += 2) {
+            try (LogWriter writer = daybook.openWriter(name)) {
+                for (int offset = first; offset < first + 2; offset++) {
+                    writer.append(LogRecord.of(Integer.toString(offset)).withTxid(10L * (offset + 1)));
+                }
+            }
+        }
+        ok(run("archive run " + name));
+        return root.resolve(ArchiveFormat.streamPrefix(id));
+    }
+
+    private Path snapshot(String name) throws IOException {
+        String prefix =
+                ArchiveFormat.streamPrefix(daybook.namespace().open(name).join().id());
+        for (String part : List.of(ArchiveFormat.GENERATIONS, prefix)) {
+            try (Stream<Path> files = Files.walk(root.resolve(part))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    Path target = snapshot.resolve(root.relativize(file));
+                    Files.createDirectories(target.getParent());
+                    Files.write(target, Files.readAllBytes(file));
+                }
+            }
+        }
+        return snapshot.resolve(prefix);
+    }
+
+    private static Path copyAt(Path stream, long offset) throws IOException {
+        try (Stream<Path> files = Files.list(stream)) {
+            for (Path copy : files.filter(Files::isDirectory).toList()) {
+                if (index(copy).getSegment().getStartOffset() == offset) {
+                    return copy;
+                }
+            }
+        }
+        throw new AssertionError("no copy starts at offset " + offset);
+    }
+
+    private static ArchiveIndex index(Path copy) throws IOException {
+        return ArchiveFormat.decode("index", Files.readAllBytes(copy.resolve("index")), ArchiveIndex.parser());
+    }
+
+    private static Path unlistedCopy(Path original, String id, long endOffset) throws IOException {
+        Path copy = Files.createDirectory(original.resolveSibling(id));
+        ArchiveIndex.Builder index = index(original).toBuilder().setCopy(id);
+        index.getSegmentBuilder().setEndOffset(endOffset);
+        Files.write(copy.resolve("index"), ArchiveFormat.encode(index.build()));
+        return Files.copy(original.resolve("0"), copy.resolve("0"));
+    }
+
+    private static CommandOutcome run(String line) {
+        return execute(line, "--metadata=" + cluster.uri());
+    }
+
+    private CommandOutcome offline(String line) {
+        return execute("stream " + line, "--archive=" + snapshot);
+    }
+
+    private static CommandOutcome execute(String line, String target) {
+        return CommandOutcome.daybook(
+                Stream.concat(Stream.of(line.split(" ")), Stream.of(target)).toArray(String[]::new));
+    }
+
+    private static String ok(CommandOutcome outcome) {
+        return output(outcome, ExitCode.OK);
+    }
+
+    private static String problems(CommandOutcome outcome) {
+        return output(outcome, ExitCode.PROBLEMS);
+    }
+
+    private static String output(CommandOutcome outcome, int exitCode) {
+        assertThat(outcome.code()).as(outcome.text() + outcome.err()).isEqualTo(exitCode);
+        return String.join(" ", outcome.lines());
+    }
+}
