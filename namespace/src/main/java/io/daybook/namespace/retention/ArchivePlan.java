@@ -66,7 +66,7 @@ record ArchivePlan(
                 && !isInfoDue()
                 && (state().getRequestedOffset() <= stream.endOfEnded()
                         || stream.unended().isEmpty())
-                && Stream.concat(toCopy().stream(), toEvict().stream())
+                && Stream.concat(toCopy().stream(), beyondLocalLimits().stream())
                         .noneMatch(segment -> segment.startOffset() < state().getRequestedOffset());
     }
 
@@ -75,6 +75,10 @@ record ArchivePlan(
     }
 
     List<SegmentInfo> toEvict() {
+        return ArchiveMutations.canEvict(stream) ? beyondLocalLimits() : List.of();
+    }
+
+    private List<SegmentInfo> beyondLocalLimits() {
         DataSize sizeMax = stream.config().archive().keepLocalSize();
         long localBytes = stream.segments().stream()
                 .filter(segment -> !segment.evicted() && ArchiveState.isRetained(stream, segment))

@@ -170,7 +170,9 @@ final class ArchiveTurn {
             update(latest);
             if (plan.toCopy().contains(segment)) {
                 throw new StreamException.ReadStalled(
-                        "cannot read %s from the bookies: %s".formatted(segment, failure.getMessage()), failure);
+                        "cannot read %s from the bookies: %s; start them, or give a lost segment up with 'daybook stream force-close'"
+                                .formatted(segment, failure.getMessage()),
+                        failure);
             }
         });
     }

@@ -8,6 +8,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -57,6 +59,9 @@ final class Archiver {
 
     /** How often a continuing failure is stored again. Each change of the metadata wakes the stream's readers. */
     private static final Duration FAILURE_REPORT_INTERVAL = Duration.ofMinutes(2);
+
+    /** A stream that fails by itself waits this many times as long as its turn has taken, so that it delays the others little. */
+    private static final int WASTED_TIME_FACTOR = 10;
 
     /** The closed segments of a stream that wait for a copy, and whether its last turn has failed. */
     private record Backlog(long bytes, long sinceMillis, boolean failing) {}
@@ -188,7 +193,14 @@ final class Archiver {
                         return loop.<Void>completed(null);
                     }
                     return loop.<Void>adopt(clock.ready().thenRun(() -> {}))
-                            .thenCompose(ready -> cursors.list(id, loop))
+                            .thenCompose(ready -> cursors.list(id, loop)
+                                    .recover(StreamException.Corrupt.class, damage -> {
+                                        LOG.warn(
+                                                "archiving a stream without its cursors: {} stream={}",
+                                                damage.getMessage(),
+                                                id);
+                                        return new TreeMap<>();
+                                    }))
                             .thenCompose(listed ->
                                     use.apply(new ArchivePlan(found.value(), listed, config, clock.earliestMillis())));
                 })
@@ -265,6 +277,7 @@ final class Archiver {
 
     private Promise<Void> runTurn(StreamMetadataHandle handle, ArchivePlan plan, BooleanSupplier wanted) {
         StreamMetadata stream = plan.stream();
+        long startNanos = loop.clock().nanos();
         return new ArchiveTurn(archive, rewrites, handle, plan, wanted, clock, entropy)
                 .run()
                 .thenRun(() -> {
@@ -277,14 +290,22 @@ final class Archiver {
                         Exception.class,
                         failure -> failure instanceof StreamException.Deleted || !wanted.getAsBoolean()
                                 ? loop.failed(failure)
-                                : report(handle, plan, failure));
+                                : report(
+                                        handle,
+                                        plan,
+                                        failure,
+                                        Duration.ofNanos(loop.clock().nanos() - startNanos)));
     }
 
-    private Promise<Void> report(StreamMetadataHandle handle, ArchivePlan plan, Exception failure) {
+    private Promise<Void> report(StreamMetadataHandle handle, ArchivePlan plan, Exception failure, Duration spent) {
         StreamMetadata stream = plan.stream();
         String reason = Objects.requireNonNullElse(failure.getMessage(), failure.toString());
         Backoff before = backoffs.get(stream.id());
-        Deadline retry = Deadline.after(loop.clock(), retryDelay);
+        Deadline retry = Deadline.after(
+                loop.clock(),
+                failure instanceof ObjectStoreException
+                        ? retryDelay
+                        : retryDelay.plus(spent.multipliedBy(WASTED_TIME_FACTOR)));
         if (before == null) {
             LOG.warn("cannot archive stream {}, retrying later: {} stream={}", stream.name(), reason, stream.id());
         } else if (!before.report().expired(loop.clock())

@@ -101,7 +101,7 @@ final class CompactionPass {
             return rewrites.change(handle, CompactionState.endPass(before, mappedEnd))
                     .thenApply(ended -> true);
         }
-        if (!isWanted(stream) || !Rewrites.canStart(stream, run.size())) {
+        if (!isWanted(stream) || !Rewrites.canStart(stream, run)) {
             return loop.completed(false);
         }
         return rewrites.keepingTimes(
@@ -137,11 +137,8 @@ final class CompactionPass {
 
     /** A pass over more segments than the garbage list can take would never finish if it started again instead of waiting. */
     private Promise<StreamMetadata> awaitGarbageSpace(StreamMetadata stream, long position, Deadline deadline) {
-        int segments = nextRun(stream, position).size();
-        return segments == 0
-                        || Rewrites.canStart(stream, segments)
-                        || !isWanted(stream)
-                        || deadline.expired(loop.clock())
+        List<SegmentInfo> run = nextRun(stream, position);
+        return run.isEmpty() || Rewrites.canStart(stream, run) || !isWanted(stream) || deadline.expired(loop.clock())
                 ? loop.completed(stream)
                 : Async.delay(loop, PROGRESS_INTERVAL)
                         .thenCompose(waited -> rewrites.pace(0))

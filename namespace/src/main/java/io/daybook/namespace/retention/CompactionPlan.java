@@ -70,6 +70,10 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
     }
 
     boolean isPassDue() {
+        if (awaitsCopy) {
+            // A pass after each copy would make the worker copy all earlier segments again.
+            return false;
+        }
         if (segmentsFrom(stream.head()).stream()
                 .anyMatch(segment -> segment.lineage().firstTombstone() < Math.min(state().getHorizon(), limit - 1))) {
             return true;

@@ -216,6 +216,12 @@ public final class RecordDeletion {
         }
         Function<String, StreamException> refusal = reason -> new StreamException.Unavailable(
                 Outcome.NOT_APPLIED, "cannot compact stream %s: %s".formatted(stream.name(), reason), null);
+        String archiveFailure = stream.stored().getArchive().getFailure();
+        if (stream.config().archive().enabled()
+                && !archiveFailure.isEmpty()
+                && ArchiveState.copiedOffset(stream) < tail) {
+            throw refusal.apply("its segments must be archived first, which fails: " + archiveFailure);
+        }
         return features.workersWith(StreamFeature.COMPACTION)
                 .thenAcceptBoth(restore.isCollectionStopped(loop), (workers, restoring) -> {
                     if (restoring) {

@@ -8,6 +8,7 @@ import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
@@ -265,7 +266,7 @@ final class RewriteWorker implements AutoCloseable {
         if (!MergePlan.choose(stream, Long.MAX_VALUE, this::isPostponed).isEmpty()) {
             visitLater(stream.id());
         }
-        if (run.isEmpty() || !isOpen() || !Rewrites.canStart(stream, run.size())) {
+        if (run.isEmpty() || !isOpen() || !Rewrites.canStart(stream, run)) {
             return loop.completed(null);
         }
         return rewrites.keepingTimes(
@@ -302,7 +303,9 @@ final class RewriteWorker implements AutoCloseable {
         return rewrites.rewriter(handle, stream, run, ReplacementUse.USE_MERGE, rewrites::pace)
                 .keepAll()
                 .recoverWith(Exception.class, failure -> {
-                    run.forEach(this::postpone);
+                    if (!(failure instanceof ObjectStoreException)) {
+                        run.forEach(this::postpone);
+                    }
                     return loop.failed(failure);
                 });
     }

@@ -12,6 +12,7 @@ import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -39,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Rewrites {
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final long UNCOPIED_BYTES_MAX = 4L << 30;
 
     private final String worker;
     private final String namespace;
@@ -108,6 +110,18 @@ final class Rewrites {
         return stream.state() != StreamMetadata.LifeState.DELETING
                 && stream.rewriteLedger() == null
                 && StreamMaintenance.canRewrite(stream, segments);
+    }
+
+    /** A replacement brings evicted records back to the bookies until it is copied, so it waits if the archive is behind. */
+    static boolean canStart(StreamMetadata stream, List<SegmentInfo> run) {
+        return canStart(stream, run.size())
+                && (!stream.config().archive().enabled()
+                        || run.stream().noneMatch(SegmentInfo::evicted)
+                        || ArchiveState.uncopied(stream).stream()
+                                        .filter(segment -> segment.lineage().version() > 0)
+                                        .mapToLong(SegmentInfo::bytes)
+                                        .sum()
+                                < UNCOPIED_BYTES_MAX);
     }
 
     /** Runs {@code work}, unless this worker is already busy with the stream. */

@@ -130,4 +130,15 @@ class ArchiveEdgeCasesTest extends ArchiveFixture {
         run(10);
         assertSettlesWithCopies(6);
     }
+
+    @Test
+    void freesATruncatedSealedStreamWhoseCopyIsMissing() {
+        create(CONFIG);
+        segments(1);
+        world.await(namespace.seal("s"));
+        run(1);
+        store.remove(key(0, "index"));
+        truncate(tail);
+        assertSettlesWithCopies(0);
+    }
 }

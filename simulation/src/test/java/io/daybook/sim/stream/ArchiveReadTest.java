@@ -139,4 +139,19 @@ class ArchiveReadTest extends ArchiveFixture {
             assertThat(offsets(readers.get(i))).isEqualTo(offsetsFrom(i));
         }
     }
+
+    @Test
+    void aSlowReaderDownloadsEachBlockOnce() {
+        evictBlocks();
+        world.config = world.config.withReader(
+                ReaderConfig.DEFAULT.toBuilder().readAheadEntries(1).build());
+        long requests = store.requests();
+        try (StreamReader reader = world.await(world.process("slow").openReader("s"))) {
+            while (reader.offset() < tail) {
+                world.await(reader.next(1, 1, ROUND));
+                run(1);
+            }
+        }
+        assertThat(store.requests() - requests).isLessThanOrEqualTo(6);
+    }
 }

@@ -132,16 +132,15 @@ class ArchivingTest extends ArchiveFixture {
         create(CONFIG);
         segments(2);
         run(1);
-        store.full(true);
+        store.delay(ROUND.multipliedBy(2));
         segments(1);
         world.await(stream.configure(config -> config.withCompaction(CompactionPolicy.ON)));
         world.await(stream.requestCompaction());
-        run(8);
-        assertThat(offsets(reader(HOLES))).isEqualTo(offsetsFrom(3));
+        run(4);
         assertThat(info().compaction().requested()).isTrue();
-        assertThat(copyCount()).isEqualTo(2);
+        assertThat(metadata().stored().getLastVersion()).isZero();
         store.heal();
-        run(10);
+        run(12);
         assertThat(offsets(reader(HOLES))).isEqualTo(offsetsFrom(6));
         assertThat(copyCount()).isEqualTo(1);
     }

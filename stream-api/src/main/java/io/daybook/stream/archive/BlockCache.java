@@ -162,11 +162,15 @@ public final class BlockCache {
     }
 
     private void readAhead(ArchiveIndex index, int current, int streak) {
-        while (!prefetched.isEmpty()
+        long aheadMax = (blockBudget + indexBudget) / 2;
+        boolean hasOwnBlocks = isKnown(new Key(index.getCopy(), current + 1));
+        while (!hasOwnBlocks
+                && loadingBytes + prefetchedBytes > aheadMax / 2
+                && !prefetched.isEmpty()
                 && prefetched.values().iterator().next().expiry().expired(loop.clock())) {
             dropPrefetched();
         }
-        long aheadMax = (blockBudget + indexBudget) / 2;
+
         long rangeBytes =
                 Math.min(Math.min(RANGE_BYTES_MAX, aheadMax / PARALLEL_RANGES), (long) streak * CopyWriter.BLOCK_BYTES);
         long windowEnd = index.getBlocks(current).getLedgerLength() + PARALLEL_RANGES * rangeBytes;

@@ -94,7 +94,7 @@ public final class ArchiveMutations {
 
     /** Returns the segments that may leave the bookies. The newest closed segment of an active stream stays, because the next owner reads its producers. */
     public static List<SegmentInfo> evictable(StreamMetadata stream) {
-        if (!stream.config().archive().enabled() || stream.garbage().size() >= UpkeepMutations.GARBAGE_MAX / 2) {
+        if (!stream.config().archive().enabled()) {
             return List.of();
         }
         List<SegmentInfo> closed = stream.segments().stream()
@@ -108,11 +108,17 @@ public final class ArchiveMutations {
                 .toList();
     }
 
+    /** Returns whether the garbage list can take an evicted ledger, and still those of truncations and replacements. */
+    public static boolean canEvict(StreamMetadata stream) {
+        return stream.garbage().size() < UpkeepMutations.GARBAGE_MAX / 2;
+    }
+
     /** Turns the ledger of a segment into garbage, unless the policy has changed. The copy must just have been read back. */
     public static Mutation evict(SegmentInfo segment, ArchivePolicy policy, UpkeepMutations upkeep, long nowMillis) {
         return change(
                 "evict",
                 current -> current.config().archive().equals(policy)
+                        && canEvict(current)
                         && evictable(current).contains(segment),
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
     }

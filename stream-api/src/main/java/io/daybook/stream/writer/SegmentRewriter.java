@@ -96,7 +96,11 @@ public final class SegmentRewriter {
      * or lost segment may follow it.
      */
     public Promise<StreamMetadata> keepNothing() {
-        return tail().thenCompose(tail -> replace(tail.state(), tail, copy -> loop.completed(null)));
+        // A sealed stream needs no producers, and therefore not the archive.
+        Promise<Tail> end = segment.evicted() && stream.state() == StreamMetadata.LifeState.SEALED
+                ? loop.completed(new Tail(stream.tail().at(segment.endOffset()), new ProducerTable(clock)))
+                : tail();
+        return end.thenCompose(tail -> replace(tail.state(), tail, copy -> loop.completed(null)));
     }
 
     /**
