@@ -12,6 +12,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.metadata.proto.SegmentLocation;
 import io.daybook.stream.metadata.proto.SegmentState;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
@@ -222,7 +223,8 @@ final class NamespaceBackup {
 
     private List<String> ledgerPaths(List<SegmentDescriptor> segments) {
         return segments.stream()
-                .filter(segment -> segment.getState() != SegmentState.SEGMENT_LOST)
+                .filter(segment -> segment.getState() != SegmentState.SEGMENT_LOST
+                        && segment.getLocation() != SegmentLocation.EVICTED)
                 .map(segment -> cluster.root() + cluster.tree().path(new LedgerId(segment.getLedgerId())))
                 .toList();
     }

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -83,7 +84,17 @@ final class BookieProbe {
             long confirmed,
             long length,
             BatchHeader header,
-            @Nullable ControlRecord control) {}
+            @Nullable ControlRecord control) {
+        static Batch of(DigestType digest, LedgerEntry entry, RecordBatch batch) {
+            BatchHeader header = batch.header();
+            return new Batch(
+                    digest,
+                    entry.lastAddConfirmed(),
+                    entry.length(),
+                    header,
+                    header.control() ? batch.control() : null);
+        }
+    }
 
     private final ClientLoop client;
     private final Loop loop;
@@ -242,6 +253,11 @@ final class BookieProbe {
 
     /** Reads an entry from the first bookie that returns a valid batch. Completes with null if no bookie does. */
     Promise<@Nullable Batch> read(LedgerId ledger, long entry, EntryHolders holders) {
+        return read(ledger, entry, holders, batch -> {});
+    }
+
+    /** Reads an entry, and lends its batch to {@code content}. */
+    Promise<@Nullable Batch> read(LedgerId ledger, long entry, EntryHolders holders, Consumer<RecordBatch> content) {
         AtomicReference<@Nullable Batch> found = new AtomicReference<>();
         List<Runnable> failures = new ArrayList<>();
         return Async.forEachWhile(
@@ -258,7 +274,7 @@ final class BookieProbe {
                                     Status status = response.status();
                                     if (status == Status.OK && body != null) {
                                         entryReturned = true;
-                                        found.set(decode(ledger, entry, body));
+                                        found.set(decode(ledger, entry, body, content));
                                     } else {
                                         failures.add(() -> doubt(bookie, ledger, status));
                                     }
@@ -292,7 +308,7 @@ final class BookieProbe {
                                     ByteBuf body = response.body();
                                     if (response.status() == Status.OK
                                             && body != null
-                                            && decode(ledger, entry, body) != null) {
+                                            && decode(ledger, entry, body, batch -> {}) != null) {
                                         found.set(ByteBufUtil.getBytes(body));
                                     }
                                 }))
@@ -325,18 +341,13 @@ final class BookieProbe {
     }
 
     /** Tries each digest type, because the ledger's metadata may be lost. Borrows {@code body}. */
-    private static @Nullable Batch decode(LedgerId ledger, long id, ByteBuf body) {
+    private static @Nullable Batch decode(LedgerId ledger, long id, ByteBuf body, Consumer<RecordBatch> content) {
         for (DigestType type : DIGESTS) {
             try (LedgerEntry entry =
                             EntryDigest.of(type, Password.EMPTY).unpack(ledger.value(), id, body.retainedSlice());
                     RecordBatch batch = RecordBatch.parse(entry.payload().retainedSlice())) {
-                BatchHeader header = batch.header();
-                return new Batch(
-                        type,
-                        entry.lastAddConfirmed(),
-                        entry.length(),
-                        header,
-                        header.control() ? batch.control() : null);
+                content.accept(batch);
+                return Batch.of(type, entry, batch);
             } catch (DigestMismatchException | StreamException.Corrupt mismatch) {
                 LOG.debug("entry {} of ledger {} is not a batch with digest {}", id, ledger, type, mismatch);
             }

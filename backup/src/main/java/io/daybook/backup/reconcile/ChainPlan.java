@@ -69,10 +69,25 @@ record ChainPlan(
      * @param consumedEnd the highest offset that a cursor has committed, or 0
      * @param inPlace whether a writer may have opened the stream after the restore, before it was held
      */
-    record Evidence(boolean complete, boolean mayLackRecords, long consumedEnd, boolean inPlace) {
+    record Evidence(boolean complete, boolean mayLackRecords, long consumedEnd, boolean inPlace, Archived archived) {
+        Evidence(boolean complete, boolean mayLackRecords, long consumedEnd, boolean inPlace) {
+            this(complete, mayLackRecords, consumedEnd, inPlace, Archived.NOTHING);
+        }
+
         Evidence(boolean complete, boolean mayLackRecords, long consumedEnd) {
             this(complete, mayLackRecords, consumedEnd, false);
         }
+    }
+
+    /**
+     * What the archive says about the stream.
+     *
+     * @param head a lower bound of the head
+     * @param copiedEnd up to this offset, the archive would have recorded a truncation, so records that are missing after {@code head} are lost
+     * @param sealedOffset where the stream was sealed, or -1
+     */
+    record Archived(long head, long copiedEnd, long sealedOffset) {
+        static final Archived NOTHING = new Archived(0, 0, -1);
     }
 
     /**
@@ -84,6 +99,7 @@ record ChainPlan(
         boolean continued = !RestoreMutations.isHeld(stream);
         SegmentChoice choice = SegmentChoice.of(stream, found, continued, evidence.inPlace());
         Chain chain = new Chain(stream, evidence, choice);
+        chain.truncate(Math.min(evidence.archived().head(), continued ? stream.endOfEnded() : Long.MAX_VALUE));
         found.stream()
                 .filter(each -> !choice.foreign().containsKey(each.ledger()))
                 .forEach(each -> chain.truncate(each.head()));
@@ -283,7 +299,9 @@ record ChainPlan(
 
         /** Decides whether records before {@code offset} are missing because of a truncation, or are lost. */
         private void explain(long offset, boolean mayBeDeleted, String loss) {
-            if (mayBeDeleted && !hasLiveRecords && !evidence.mayLackRecords()) {
+            if (offset <= evidence.archived().copiedEnd()) {
+                losses.add(loss + "; the archive has no usable copy");
+            } else if (mayBeDeleted && !hasLiveRecords && !evidence.mayLackRecords()) {
                 truncate(offset);
             } else {
                 losses.add(loss);
@@ -327,7 +345,14 @@ record ChainPlan(
             Link last = links.isEmpty() ? null : links.get(links.size() - 1);
             End lastEntry = last == null ? null : last.end();
             long offset = Math.max(knownEnd > end && !kept.isEmpty() ? knownEnd : end, head);
-            if (lastEntry != null && lastEntry.marker() == Marker.ROLL && evidence.mayLackRecords()) {
+            long sealed = evidence.archived().sealedOffset();
+            if (sealed >= offset) {
+                if (sealed > offset) {
+                    losses.add("no bookie and no copy has the offsets %d to %d, at the end of the sealed stream"
+                            .formatted(offset, sealed - 1));
+                }
+                offset = sealed;
+            } else if (lastEntry != null && lastEntry.marker() == Marker.ROLL && evidence.mayLackRecords()) {
                 losses.add("no bookie has the segment that starts at offset " + end);
                 offset = Math.max(offset, end + UpkeepMutations.LOST_OFFSETS);
             } else if (evidence.mayLackRecords()
@@ -372,7 +397,14 @@ record ChainPlan(
                     .map(this::lostIfUnusable)
                     .toList();
             return new ChainPlan(
-                    result, head, tail, lastEntry != null && lastEntry.marker() == Marker.SEAL, unused, kept, losses);
+                    result,
+                    head,
+                    tail,
+                    end == evidence.archived().sealedOffset()
+                            || (lastEntry != null && lastEntry.marker() == Marker.SEAL),
+                    unused,
+                    kept,
+                    losses);
         }
 
         /** What the backup had already truncated is left to the janitor. */

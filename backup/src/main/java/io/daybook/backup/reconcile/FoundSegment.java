@@ -1,15 +1,18 @@
 package io.daybook.backup.reconcile;
 
+import io.daybook.backup.reconcile.BookieProbe.Batch;
+import io.daybook.backup.reconcile.LedgerRebuild.Label;
 import io.daybook.ledger.LedgerId;
 import io.daybook.stream.metadata.Lineage;
 import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.record.proto.ReplacementLabel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the bookies hold of one segment's ledger.
+ * What the bookies or the archive hold of one segment's ledger.
  *
  * @param listed the segment if the stream lists this ledger, otherwise null
  * @param label what the start marker says about a replacement; the default instance if it is none, or was not read
@@ -74,6 +77,37 @@ record FoundSegment(
                 present ? List.of(end) : List.of(),
                 defect,
                 depleted);
+    }
+
+    /** Describes a ledger whose oldest readable entry is {@code first}. */
+    static FoundSegment ofEntries(
+            Label label,
+            @Nullable SegmentInfo listed,
+            Batch first,
+            List<End> ends,
+            @Nullable String defect,
+            boolean depleted) {
+        ControlRecord.SegmentStart start = first.control() instanceof ControlRecord.SegmentStart marker ? marker : null;
+        End begin = new End(
+                0,
+                start == null ? 0 : first.length(),
+                TailState.after(first.header()).at(first.header().baseOffset()),
+                Marker.NONE);
+        return new FoundSegment(
+                label.ledger(),
+                label.seq(),
+                label.epoch(),
+                listed,
+                start == null ? ReplacementLabel.getDefaultInstance() : start.replacement(),
+                start == null ? 0 : start.origin().getHead(),
+                begin,
+                ends,
+                defect,
+                depleted);
+    }
+
+    FoundSegment endingAt(End end) {
+        return new FoundSegment(ledger, seq, epoch, listed, label, head, start, List.of(end), defect, depleted);
     }
 
     /** Returns whether the stream lists this ledger as an ended segment. */

@@ -161,12 +161,21 @@ final class LedgerRebuild {
                         if (batch == null) {
                             break;
                         }
-                        ends.add(new End(
-                                entry++, batch.length(), TailState.after(batch.header()), marker(batch.control())));
+                        ends.add(endOf(entry++, batch));
                     }
                     long missing = Math.min(entry, all.nextClearBit(0));
-                    return found(first, ends, missing <= Math.max(last, confirmed) ? lacks(missing) : null);
+                    return FoundSegment.ofEntries(
+                            label,
+                            listed,
+                            first,
+                            ends,
+                            missing <= Math.max(last, confirmed) ? lacks(missing) : null,
+                            isDepleted());
                 });
+    }
+
+    static End endOf(long entry, Batch batch) {
+        return new End(entry, batch.length(), TailState.after(batch.header()), marker(batch.control()));
     }
 
     private static Marker marker(@Nullable ControlRecord control) {
@@ -207,26 +216,6 @@ final class LedgerRebuild {
                         : SegmentOrigin.getDefaultInstance());
     }
 
-    private FoundSegment found(Batch first, List<End> ends, @Nullable String defect) {
-        ControlRecord.SegmentStart start = first.control() instanceof ControlRecord.SegmentStart marker ? marker : null;
-        End begin = new End(
-                0,
-                start == null ? 0 : first.length(),
-                TailState.after(first.header()).at(first.header().baseOffset()),
-                Marker.NONE);
-        return new FoundSegment(
-                label.ledger(),
-                label.seq(),
-                label.epoch(),
-                listed,
-                start == null ? ReplacementLabel.getDefaultInstance() : start.replacement(),
-                start == null ? 0 : start.origin().getHead(),
-                begin,
-                ends,
-                defect,
-                isDepleted());
-    }
-
     private FoundSegment unusable(@Nullable String defect) {
         return new FoundSegment(
                 label.ledger(),
@@ -260,6 +249,15 @@ final class LedgerRebuild {
         return holders.all().stream()
                 .anyMatch(entry -> entry <= last
                         && holders.isMisplaced(entry, metadata.fragmentOf(entry).bookies(), replication));
+    }
+
+    LedgerId id() {
+        return label.ledger();
+    }
+
+    @Nullable
+    SegmentInfo listed() {
+        return listed;
     }
 
     int ackQuorum() {

@@ -22,9 +22,11 @@ import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.repair.LedgerSet;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -53,7 +55,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles a restored cluster with its bookies. It finds the ledgers that no stream refers to, learns their streams
+ * Reconciles a restored cluster with its bookies and archives. It finds the ledgers that no stream refers to, learns their streams
  * from their entries, runs a {@link StreamReconciliation} for each stream, and accounts for all other ledgers.
  *
  * <p>Thread safety: the public methods may be called from any thread. An instance runs once, on the loop of its {@link RepairAccess}.
@@ -69,6 +71,7 @@ public final class Reconciliation {
     private final LedgerMetadataStore ledgers;
     private final BookieReports reports;
     private final UpkeepMutations upkeep;
+    private final ArchiveConfig archiveConfig;
     private final CheckedClock clock;
     private final Reporter reporter;
     private final Loop loop;
@@ -78,6 +81,7 @@ public final class Reconciliation {
     private final LedgerSet referenced = new LedgerSet();
     private final Findings findings = new Findings();
     private final NameClaims claims = new NameClaims();
+    private final Map<String, RestoredArchive> archives = new TreeMap<>();
     private long streams;
 
     /** @param namespaces the paths of the namespaces to reconcile, in addition to all that a ledger names */
@@ -85,8 +89,10 @@ public final class Reconciliation {
             RepairAccess access,
             List<String> namespaces,
             UpkeepMutations upkeep,
+            ArchiveConfig archiveConfig,
             CheckedClock clock,
             Reporter reporter) {
+        this.archiveConfig = archiveConfig;
         this.store = access.store();
         this.ledgers = access.clientLoop().metadata();
         this.reports = new BookieReports(access, reporter);
@@ -226,12 +232,37 @@ public final class Reconciliation {
                 .thenCompose(context -> unreferencedLedgers(context.probe())
                         .thenCompose(ids -> identify(ids, context.probe()))
                         .thenCompose(done -> holdFurtherNamespaces(context))
+                        .thenCompose(done -> openArchives(context))
                         .thenCompose(done -> all ? contestNames(options) : loop.completed(null))
                         .thenCompose(done -> all ? endRollback(options) : loop.completed(null))
                         .thenCompose(done -> reconcileKnown(context, all))
                         .thenCompose(done -> Async.forEach(
                                 loop, List.copyOf(byStream.keySet()), 1, id -> reconcileNewer(context, id))))
-                .thenRun(this::accountForReports);
+                .thenRun(this::accountForReports)
+                .whenComplete((done, failure) -> archives.values().forEach(RestoredArchive::close));
+    }
+
+    /** Also adds the streams that only an archive has to {@link #byStream}. */
+    private Promise<Void> openArchives(ReconciliationContext context) {
+        List<Label> unlisted = byStream.values().stream().flatMap(List::stream).toList();
+        SortedSet<String> paths = new TreeSet<>(namespaces);
+        unlisted.stream()
+                .map(label -> label.origin().getNamespace())
+                .filter(path -> !path.isEmpty())
+                .forEach(paths::add);
+        return new RestoreGuard(store)
+                .isReconciling(loop)
+                .thenCompose(reconciling -> Async.forEach(loop, paths, 1, path -> {
+                    RestoredArchive archive = new RestoredArchive(context, new NamespaceLayout(path), findings);
+                    archives.put(path, archive);
+                    return archive.open(archiveConfig, unlisted, reporter)
+                            .thenCompose(done ->
+                                    archive.findNewerStreams(byStream.keySet(), reconciling, this::addUnlisted));
+                }));
+    }
+
+    private RestoredArchive archive(NamespaceLayout layout) {
+        return Objects.requireNonNull(archives.get(layout.root()));
     }
 
     /** A namespace is unknown when the streams are held if the restored files have none of its ledgers. */
@@ -310,7 +341,7 @@ public final class Reconciliation {
                         // An earlier run has created the stream.
                         reportCreated(layout, stream, labels);
                     }
-                    return labels == null && !all
+                    return labels == null && !all && !archive(layout).mayHaveCopies(stream)
                             ? loop.completed(null)
                             : reconcile(context, layout, stream, Objects.requireNonNullElse(labels, List.of()));
                 })
@@ -330,8 +361,12 @@ public final class Reconciliation {
             }
             return loop.completed(null);
         }
-        return new StreamReconciliation(context, layout, stream, unlisted, findings)
-                .run()
+        return archive(layout)
+                .reconcile(
+                        stream,
+                        copies -> new StreamReconciliation(
+                                        context, layout, stream, copies.unlisted(stream, unlisted), copies, findings)
+                                .run())
                 .recoverWith(StreamException.class, failure -> {
                     if (!RestoreMutations.isHeld(stream)
                             || !(failure instanceof StreamException.LimitExceeded
@@ -500,11 +535,7 @@ public final class Reconciliation {
 
     private Promise<Void> identify(LedgerId ledger, boolean written, @Nullable Batch batch, BookieProbe probe) {
         if (batch != null) {
-            Label label = LedgerRebuild.labelOf(ledger, batch);
-            byStream.computeIfAbsent(label.stream(), stream -> new ArrayList<>())
-                    .add(label);
-
-            samples.put(label.stream(), batch.header());
+            addUnlisted(LedgerRebuild.labelOf(ledger, batch), batch.header());
             return loop.completed(null);
         }
         // If a bookie has not returned the entry, the ledger may belong to any stream.
@@ -522,6 +553,11 @@ public final class Reconciliation {
                 noteIfDeleted(ledger, metadata.value(), probe.doubt());
             }
         });
+    }
+
+    private void addUnlisted(Label label, BatchHeader sample) {
+        byStream.computeIfAbsent(label.stream(), stream -> new ArrayList<>()).add(label);
+        samples.put(label.stream(), sample);
     }
 
     /**

@@ -14,6 +14,8 @@ import java.util.Map;
  * @param justLoaded whether the bookies have only just begun to reconnect
  * @param dryRun whether to change nothing
  * @param acceptDataLoss whether to release a stream although acknowledged records may be missing from it
+ * @param archiveLost whether to release streams although their archive cannot be read
+ * @param archiveReadOnly whether the cluster of the backup may still use the archive
  */
 public record RestoreOptions(
         Map<BookieId, Long> incarnations,
@@ -22,11 +24,25 @@ public record RestoreOptions(
         Duration waitMax,
         boolean justLoaded,
         boolean dryRun,
-        boolean acceptDataLoss) {
+        boolean acceptDataLoss,
+        boolean archiveLost,
+        boolean archiveReadOnly) {
     public RestoreOptions {
         incarnations = Map.copyOf(incarnations);
         joined = List.copyOf(joined);
         decommissioned = List.copyOf(decommissioned);
+    }
+
+    /** Creates options with which streams wait for their archive. */
+    public RestoreOptions(
+            Map<BookieId, Long> incarnations,
+            List<BookieId> joined,
+            List<BookieId> decommissioned,
+            Duration waitMax,
+            boolean justLoaded,
+            boolean dryRun,
+            boolean acceptDataLoss) {
+        this(incarnations, joined, decommissioned, waitMax, justLoaded, dryRun, acceptDataLoss, false, false);
     }
 
     /** Returns options that use the bookies that are running now. */

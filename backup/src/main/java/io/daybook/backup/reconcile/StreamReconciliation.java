@@ -30,7 +30,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles one stream with the bookies: examines its ledgers, fences those that {@link ChainPlan} chooses, examines
+ * Reconciles one stream with the bookies and the archive: examines its ledgers, fences those that {@link ChainPlan} chooses, examines
  * them again, and closes them. The last write gives the stream its new segments and releases it. The stream stays held if
  * a step is interrupted, and all steps can be repeated.
  */
@@ -48,18 +48,21 @@ final class StreamReconciliation {
     private final List<Label> unlisted;
     private final SortedMap<LedgerId, LedgerRebuild> ledgers = new TreeMap<>();
     private final SortedMap<LedgerId, FoundSegment> found = new TreeMap<>();
+    private final StreamCopies copies;
     private final Findings findings;
     private final Overtaking overtaking;
     private final RestoredCursors cursors;
     private long consumedEnd;
 
-    /** Creates the reconciliation of {@code stream}, whose segments and garbage do not include the {@code unlisted} ledgers. */
+    /** Creates the reconciliation of {@code stream}, whose segments do not include the {@code unlisted} ledgers. */
     StreamReconciliation(
             ReconciliationContext context,
             NamespaceLayout layout,
             StreamMetadata stream,
             List<Label> unlisted,
+            StreamCopies copies,
             Findings findings) {
+        this.copies = copies;
         this.context = context;
         this.probe = context.probe();
         this.loop = context.loop();
@@ -85,7 +88,8 @@ final class StreamReconciliation {
 
     /** Finds out whether {@code segments} have no records, apart from any whose loss is accepted. Fences them unless this is a dry run. */
     private Promise<Boolean> areEmpty(List<SegmentInfo> segments) {
-        if (segments.isEmpty() || segments.stream().anyMatch(SegmentInfo::ended)) {
+        if (segments.isEmpty()
+                || segments.stream().anyMatch(segment -> segment.ended() || copies.hasCopy(segment.ledger()))) {
             return loop.completed(false);
         }
         return Async.map(loop, segments, 1, segment -> {
@@ -137,8 +141,8 @@ final class StreamReconciliation {
             // A writer that has appended nothing must not displace acknowledged records.
             Mutation drop = RestoreMutations.dropEmpty(late, garbageNotBefore());
             return (context.options().dryRun() ? loop.completed(drop.apply(stream)) : change(drop))
-                    .thenCompose(
-                            shorter -> new StreamReconciliation(context, layout, shorter, unlisted, findings).run());
+                    .thenCompose(shorter ->
+                            new StreamReconciliation(context, layout, shorter, unlisted, copies, findings).run());
         });
     }
 
@@ -154,6 +158,14 @@ final class StreamReconciliation {
         List<LedgerId> inUse = held
                 ? List.of()
                 : stream.unended().stream().map(SegmentInfo::ledger).toList();
+        inUse.stream()
+                .filter(copies::hasCopy)
+                .forEach(id -> findings.needed()
+                        .add(row(
+                                id,
+                                LedgerOutcome.KEPT,
+                                0,
+                                "it is listed as open, but has been closed and archived since")));
         return cursors.highestOffset()
                 .thenAccept(offset -> consumedEnd = offset)
                 .thenCompose(done -> Async.forEach(loop, inUse, 1, this::closeIfOutdated))
@@ -214,7 +226,10 @@ final class StreamReconciliation {
 
     private Promise<Void> examine(List<LedgerId> ids) {
         return Async.forEach(
-                loop, ids, PARALLELISM, id -> ledger(id).examine().thenAccept(segment -> found.put(id, segment)));
+                loop,
+                ids,
+                PARALLELISM,
+                id -> copies.examine(stream, ledger(id)).thenAccept(segment -> found.put(id, segment)));
     }
 
     /** A plan is final when all ledgers that a writer could still append to were fenced before they were examined. */
@@ -225,7 +240,7 @@ final class StreamReconciliation {
                 .filter(each -> each.listed() != null
                         || (each.isPresent() && !each.isReplacement() && each.endOffset() >= plan.head()))
                 .map(FoundSegment::ledger)
-                .filter(id -> !ledger(id).isFenced())
+                .filter(id -> !ledger(id).isFenced() && !copies.isEvicted(id))
                 .toList();
         return !held
                         || open.isEmpty()
@@ -245,7 +260,12 @@ final class StreamReconciliation {
         // No command can abandon a segment of a system stream later, so it does not wait for bookies to return.
         boolean complete = probe.doubt() == null
                 || (context.options().acceptDataLoss() && SystemStreams.isSystemName(stream.name()));
-        return new ChainPlan.Evidence(complete, probe.unreliableBookies() >= ackQuorum, consumedEnd, context.inPlace());
+        return new ChainPlan.Evidence(
+                complete,
+                probe.unreliableBookies() >= ackQuorum,
+                consumedEnd,
+                context.inPlace(),
+                copies.evidence(stream));
     }
 
     /** Returns why the stream must stay held, or null. */
@@ -262,7 +282,8 @@ final class StreamReconciliation {
         return !evidence().complete()
                 && evidence().mayLackRecords()
                 && plan.kept().isEmpty()
-                && found.values().stream().allMatch(each -> each.isFinal() || !each.isPresent());
+                && found.values().stream().allMatch(each -> each.isFinal() || !each.isPresent())
+                && evidence().archived().sealedOffset() < 0;
     }
 
     private Promise<Void> finishHeld(ChainPlan plan) {
@@ -280,6 +301,7 @@ final class StreamReconciliation {
                     ? loop.completed(null)
                     : closeEndedLedgers(plan)
                             .thenCompose(done -> lowerCursors(Long.MAX_VALUE))
+                            .thenCompose(done -> relocate(plan))
                             .thenCompose(done ->
                                     change(RestoreMutations.release(highest(Label::epoch), highest(Label::seq), true)))
                             .thenRun(() -> {});
@@ -287,8 +309,20 @@ final class StreamReconciliation {
         return apply(plan);
     }
 
-    /** A stream that has continued takes only the replacements that it lacks. */
+    /** A stream that has continued takes only the replacements and copies that it lacks. */
     private Promise<Void> finishContinued(ChainPlan plan) {
+        stream.segments().stream()
+                .filter(segment -> copies.isEvicted(segment.ledger())
+                        && !Objects.equals(
+                                segment.copy(), copies.stored(segment).copy())
+                        && segment.endOffset() > plan.head())
+                .forEach(segment -> findings.needed()
+                        .add(row(
+                                segment.ledger(),
+                                LedgerOutcome.KEPT,
+                                0,
+                                "the stream does not list the copy of segment %d in the archive"
+                                        .formatted(segment.seq()))));
         long end = stream.lastEnded() == null ? -1 : stream.lastEnded().endOffset();
         if (!newLinks(plan).isEmpty() && plan.endOffset(-1) == end) {
             newLinks(plan)
@@ -302,7 +336,32 @@ final class StreamReconciliation {
         }
         plan.kept().forEach(this::keep);
         unlisted.forEach(label -> findings.unreferenced().add(new Findings.Unreferenced(layout, label)));
-        return context.options().dryRun() ? loop.completed(null) : closeEndedLedgers(plan);
+        return context.options().dryRun()
+                ? loop.completed(null)
+                : closeEndedLedgers(plan).thenCompose(done -> relocate(plan));
+    }
+
+    /** Gives the listed segments their copies, without the other changes of {@code plan}. */
+    private Promise<Void> relocate(ChainPlan plan) {
+        return probe.doubt() != null && !context.options().acceptDataLoss()
+                ? loop.completed(null)
+                : relocate(stream, copies.changes(stream, plan), 0).thenRun(() -> {});
+    }
+
+    /** Stores the places of the listed segments, until at most {@code restMax} of them are left to a later write. */
+    private Promise<StreamMetadata> relocate(StreamMetadata before, RestoreMutations.Archiving archiving, int restMax) {
+        List<SegmentInfo> moved = before.segments().stream()
+                .filter(segment -> found.containsKey(segment.ledger())
+                        && !copies.stored(segment).equals(segment))
+                .map(copies::stored)
+                .toList();
+        return moved.size() <= restMax
+                ? loop.completed(before)
+                : change(RestoreMutations.relocate(
+                                moved.subList(0, Math.min(moved.size(), SEGMENTS_PER_WRITE)),
+                                archiving,
+                                garbageNotBefore()))
+                        .thenCompose(after -> relocate(after, archiving, restMax));
     }
 
     private Promise<Void> closeEndedLedgers(ChainPlan plan) {
@@ -343,23 +402,29 @@ final class StreamReconciliation {
                 .thenCompose(done -> held ? markReusedOffsets(plan) : loop.completed(null))
                 .thenCompose(done -> lowerCursors(plan.endOffset(stream.endOfEnded())))
                 .thenCompose(done -> Async.map(loop, plan.links(), 1, this::segmentOf))
-                .thenCompose(segments -> store(
-                        stream,
-                        new RestoreMutations.Rebuilt(
-                                segments,
-                                plan.head(),
-                                plan.tail(),
-                                plan.seals(),
-                                plan.unused().keySet().stream()
-                                        .filter(id -> ledger(id).hasMetadata())
-                                        .toList(),
-                                highest(Label::epoch),
-                                highest(Label::seq),
-                                found.values().stream()
-                                        .mapToLong(each -> each.lineage().version())
-                                        .max()
-                                        .orElse(0),
-                                evidence().mayLackRecords())));
+                .thenCompose(segments -> store(new RestoreMutations.Rebuilt(
+                        segments,
+                        plan.head(),
+                        plan.tail(),
+                        plan.seals(),
+                        ledgers.keySet().stream()
+                                .filter(id -> plan.unused().containsKey(id)
+                                        || (copies.isEvicted(id) && !plan.kept().containsKey(id)))
+                                .filter(id -> ledger(id).hasMetadata())
+                                .toList(),
+                        highest(Label::epoch),
+                        highest(Label::seq),
+                        found.values().stream()
+                                .mapToLong(each -> each.lineage().version())
+                                .max()
+                                .orElse(0),
+                        evidence().mayLackRecords(),
+                        copies.changes(stream, plan))));
+    }
+
+    private Promise<Void> store(RestoreMutations.Rebuilt rebuilt) {
+        return relocate(stream, rebuilt.archiving(), SEGMENTS_PER_WRITE)
+                .thenCompose(relocated -> store(relocated, rebuilt));
     }
 
     private Promise<Void> store(StreamMetadata before, RestoreMutations.Rebuilt rebuilt) {
@@ -385,7 +450,11 @@ final class StreamReconciliation {
         return Async.forEach(loop, links, PARALLELISM, link -> {
             FoundSegment segment = link.segment();
             End end = link.end();
-            return segment == null || end == null || end.entry() < 0 || !segment.isPresent()
+            return segment == null
+                            || end == null
+                            || end.entry() < 0
+                            || !segment.isPresent()
+                            || copies.isEvicted(segment.ledger())
                     ? loop.completed(null)
                     : ledger(segment.ledger()).close(end);
         });
@@ -398,7 +467,9 @@ final class StreamReconciliation {
                         ? loop.completed(segment.ledger())
                         : new LedgerIdGenerator(context.store(), context.store().cluster()).next(loop))
                 .thenApply(ledger -> RestoredSegments.describe(
-                        stream, link, ledger, context.clock().latestMillis()));
+                        stream, link, ledger, context.clock().latestMillis()))
+                .thenApply(described ->
+                        copies.stored(segment == null || segment.isFinal() ? described : copies.original(described)));
     }
 
     private long highest(ToLongFunction<Label> field) {
@@ -428,7 +499,11 @@ final class StreamReconciliation {
         FoundSegment segment = Objects.requireNonNull(link.segment());
         String reason = "segment %d, from offset %d%s"
                 .formatted(
-                        segment.seq(), segment.startOffset(), segment.defect() == null ? "" : "; " + segment.defect());
+                        segment.seq(),
+                        segment.startOffset(),
+                        copies.isEvicted(segment.ledger())
+                                ? ", in the archive"
+                                : segment.defect() == null ? "" : "; " + segment.defect());
         report(
                 segment.ledger(),
                 LedgerOutcome.RESTORED,

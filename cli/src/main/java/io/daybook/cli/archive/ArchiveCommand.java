@@ -7,5 +7,5 @@ import picocli.CommandLine.Command;
 @Command(
         name = "archive",
         description = "Manages the archive, which keeps closed segments in a bucket or a directory.",
-        subcommands = {ArchiveStatusCommand.class, ArchiveRun.class, ArchiveCheck.class})
+        subcommands = {ArchiveInit.class, ArchiveStatusCommand.class, ArchiveRun.class, ArchiveCheck.class})
 public final class ArchiveCommand extends CommandGroup {}

@@ -152,6 +152,7 @@ public final class BackupCalls {
                 access,
                 all,
                 JanitorConfig.of(settings).mutations(),
+                connection.archiveConfig(),
                 connection.checkedClock(),
                 reporter(connection.loop().clock()));
     }
@@ -164,10 +165,11 @@ public final class BackupCalls {
         }
         Map<StreamId, Long> shortened = reconciliation.shortenedStreams().join();
         for (String path : reconciliation.namespaces()) {
+            // A row without a stream is that of an unreadable archive, which may have partitions that seem lost.
             boolean groupsHeld = findings.outcomes().stream()
                     .anyMatch(row -> row.outcome().equals(LedgerOutcome.HELD)
                             && row.namespace().equals(path)
-                            && SystemStreams.isSystemName(row.stream()));
+                            && (row.stream().isEmpty() || SystemStreams.isSystemName(row.stream())));
             try {
                 if (!groupsHeld) {
                     correctOffsets(connection, new NamespaceLayout(path), shortened);

@@ -46,7 +46,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "restore",
         description = {
-            "Loads a backup of the metadata into an empty ZooKeeper, and adds the newer records that the bookies hold to their streams. Prints what has become of each newer ledger.",
+            "Loads a backup of the metadata into an empty ZooKeeper, and adds the newer records that the bookies and the archive hold to their streams. Prints what has become of each newer ledger.",
             "With --in-place, does the same for a ZooKeeper that was started from a copy of its own files.",
             "Exits with 7 while streams are held, which means that they reject writers. Run the command again to continue."
         },
@@ -97,6 +97,18 @@ public final class RestoreCommand extends ConnectedCommand {
                     "open all streams to writers, even if bookies are missing or records cannot be restored; offsets that only missing bookies know can be used again")
     private boolean acceptDataLoss;
 
+    @Option(
+            names = "--archive-lost",
+            description =
+                    "do not wait for an archive that cannot be read, because it is destroyed; streams that then lack records also need --accept-data-loss")
+    private boolean archiveLost;
+
+    @Option(
+            names = "--archive-read-only",
+            description =
+                    "never change the archive, because the bookies are copies of those of a cluster that still uses it; 'archive init --take-over' ends this")
+    private boolean archiveReadOnly;
+
     @Override
     protected void check() {
         if (inPlace == (file != null)) {
@@ -108,10 +120,15 @@ public final class RestoreCommand extends ConnectedCommand {
         Stream.concat(bookies.stream(), decommissioned.stream())
                 .forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
         if (loadOnly
-                && (wait != null || !bookies.isEmpty() || !decommissioned.isEmpty() || (acceptDataLoss && !inPlace))) {
+                && (wait != null
+                        || archiveLost
+                        || archiveReadOnly
+                        || !bookies.isEmpty()
+                        || !decommissioned.isEmpty()
+                        || (acceptDataLoss && !inPlace))) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--wait, --bookie, --decommissioned and --accept-data-loss apply to the reconciliation, which --load-only skips");
+                    "--wait, --bookie, --decommissioned, --archive-lost, --archive-read-only and --accept-data-loss apply to the reconciliation, which --load-only skips");
         }
     }
 
@@ -233,7 +250,9 @@ public final class RestoreCommand extends ConnectedCommand {
                 Objects.requireNonNullElse(wait, BackupCalls.DEFAULT_WAIT),
                 justLoaded,
                 dryRun,
-                acceptDataLoss);
+                acceptDataLoss,
+                archiveLost,
+                archiveReadOnly);
         Findings findings;
         try (RepairAccess access = connection.retryingRepairs()) {
             findings = BackupCalls.reconcile(
@@ -269,7 +288,7 @@ public final class RestoreCommand extends ConnectedCommand {
         }
         if (held > 0) {
             System.err.println(
-                    "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss");
+                    "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss; an unreadable archive has its own row above");
             return ExitCode.PROBLEMS;
         }
         if (!dryRun) {

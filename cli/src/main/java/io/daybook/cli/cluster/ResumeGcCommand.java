@@ -87,7 +87,7 @@ final class ResumeGcCommand extends ConnectedCommand {
         return ExitCode.OK;
     }
 
-    /** Fails if ledgers outside the streams hold the only copies of records, unless {@code --accept-data-loss} is given. */
+    /** Fails if ledgers or archived segments outside the streams hold the only copies of records, unless {@code --accept-data-loss} is given. */
     private void verifyStreams(Findings findings) {
         findings.needed()
                 .forEach(row -> System.err.printf(
@@ -98,7 +98,7 @@ final class ResumeGcCommand extends ConnectedCommand {
         if (!findings.needed().isEmpty() && !acceptDataLoss) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
-                    "garbage collection would delete the only copies of records; if ZooKeeper's own files were restored, run 'daybook cluster restore --in-place'; otherwise start any bookies that are down and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
+                    "garbage collection would delete the only copies of records; if ZooKeeper's own files were restored, run 'daybook cluster restore --in-place'; otherwise start any bookies that are down, make any archive readable, and run 'daybook cluster restore-report --repair', or accept the loss with --accept-data-loss");
         }
     }
 

@@ -3,18 +3,13 @@ package io.daybook.cli.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
-import io.daybook.base.seam.SecureEntropy;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.CommandOutcome;
-import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
-import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
-import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
@@ -24,7 +19,6 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.TxidMode;
-import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
@@ -62,17 +56,7 @@ class ArchiveCommandTest {
         cluster = EmbeddedBookies.start(3);
         daybook = Daybook.connect(cluster.uri().toString());
         run("archive status").assertFailed(ExitCode.NOT_FOUND, "archive init");
-        try (Connection connection = Connection.open(cluster.uri().toString(), ClientConfig.DEFAULT);
-                SameClusterStore store = connection.openBoundStore()) {
-            new ArchiveSetup(
-                            store,
-                            NamespaceLayout.of("/daybook", "default"),
-                            ArchiveConfig.DEFAULT,
-                            new SecureEntropy(),
-                            connection.loop())
-                    .init(root.toString())
-                    .join();
-        }
+        ok(run("archive init " + root));
         ok(run("stream create empty --archive on"));
         run("archive run").assertFailed(ExitCode.UNAVAILABLE, "no janitor runs");
         proxy = ProxyProcess.start(new ProxyProcess.Config(
@@ -91,6 +75,23 @@ class ArchiveCommandTest {
         daybook.close();
         proxy.close();
         cluster.close();
+    }
+
+    @Test
+    void initCreatesADirectoryAndReplacesItOnlyOnRequest() {
+        String init = "archive init --namespace other -o json ";
+        Path first = snapshot.resolve("first/archive");
+        Path second = snapshot.resolve("second");
+        run(init + root).assertFailed(ExitCode.CONFLICT, "in use");
+        assertThat(ok(run(init + first))).contains("\"generation\":1").isEqualTo(ok(run(init + first)));
+        assertThat(ok(run(init + first + " --take-over"))).contains("\"generation\":2");
+
+        run(init + second).assertFailed(ExitCode.CONFLICT, "--replace");
+        run(init + second + " --replace").assertFailed(ExitCode.USAGE, "--yes");
+        ok(run(init + second + " --replace --dry-run"));
+        assertThat(second).doesNotExist();
+        ok(run(init + second + " --replace --yes"));
+        assertThat(ok(run(init + first + " --replace --yes"))).contains("\"generation\":3");
     }
 
     @Test

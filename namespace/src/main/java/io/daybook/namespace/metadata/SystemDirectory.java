@@ -1,5 +1,6 @@
 package io.daybook.namespace.metadata;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -103,6 +104,12 @@ public final class SystemDirectory {
     }
 
     private Promise<@Nullable StreamId> read(String name) {
+        return find(store, layout, name, loop);
+    }
+
+    /** Reads the id of a system stream once, without retries. Completes with null if there is no such stream. */
+    @Internal
+    public static Promise<@Nullable StreamId> find(MetaStore store, NamespaceLayout layout, String name, Loop loop) {
         return store.getLinearizable(layout.systemName(name), loop)
                 .thenApply(node -> StreamDirectory.parseNameNode(node, name));
     }

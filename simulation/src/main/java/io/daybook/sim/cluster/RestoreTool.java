@@ -163,6 +163,7 @@ final class RestoreTool {
                         access,
                         namespaces,
                         JanitorConfig.of(config.writer()).mutations(),
+                        config.archive(),
                         CheckedClock.of(node.clock()),
                         reporter));
             }

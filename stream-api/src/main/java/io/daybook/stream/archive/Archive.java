@@ -156,9 +156,7 @@ public final class Archive implements AutoCloseable {
                                         .formatted(current.getUri(), ArchiveFormat.GENERATIONS, own),
                                 null));
                     }
-                    boolean superseded = names.stream()
-                            .anyMatch(name -> !name.equals(own)
-                                    && ArchiveFormat.generationNumber(name) >= ArchiveFormat.generationNumber(own));
+                    boolean superseded = ArchiveFormat.isSuperseded(own, names);
                     if (toChange && (superseded || current.getReadOnly())) {
                         throw new ObjectStoreException(
                                 Kind.DENIED,

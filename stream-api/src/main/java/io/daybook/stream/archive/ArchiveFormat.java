@@ -9,6 +9,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.ArchiveBlock;
 import io.daybook.stream.metadata.proto.ArchiveIndexOrBuilder;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -38,6 +39,12 @@ public final class ArchiveFormat {
     public static long generationNumber(String name) {
         Matcher matcher = GENERATION.matcher(name);
         return matcher.matches() ? Long.parseLong(matcher.group(1)) : -1;
+    }
+
+    /** Returns whether another of the {@code generations} has at least the number of {@code own}. */
+    public static boolean isSuperseded(String own, List<String> generations) {
+        return generations.stream()
+                .anyMatch(name -> !name.equals(own) && generationNumber(name) >= generationNumber(own));
     }
 
     public static String streamPrefix(StreamId stream) {

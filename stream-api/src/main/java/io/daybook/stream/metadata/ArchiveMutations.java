@@ -123,6 +123,21 @@ public final class ArchiveMutations {
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
     }
 
+    /** Follows a change of the store: the {@code info} is written again, and so are the {@code absent} copies of segments that have their ledgers. */
+    public static Mutation forgetCopies(Set<String> absent) {
+        Predicate<SegmentInfo> affected =
+                segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
+        return change(
+                "forget-copies",
+                current -> state(current).getInfoDigest() != 0
+                        || current.segments().stream().anyMatch(affected),
+                (current, next) -> {
+                    next.segments.replaceAll(
+                            segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
+                    next.changeArchive(ArchiveRecord.Builder::clearInfoDigest);
+                });
+    }
+
     /** Removes the {@code deleted} copies from the garbage list. */
     public static Mutation collected(Set<String> deleted) {
         return progress("collect-copies", archive -> {

@@ -2,21 +2,27 @@ package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
 import io.daybook.ledger.LedgerId;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.proto.AllowedWriters;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
 import io.daybook.stream.record.TailState;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +42,9 @@ public final class RestoreMutations {
 
     /** More garbage would not fit into the stream's node. Further unused ledgers stay, until an operator deletes them. */
     static final int GARBAGE_MAX = 10_000;
+
+    /** Further unused copies stay in the archive, unlisted. */
+    private static final int GARBAGE_COPIES_MAX = 3_000;
 
     private RestoreMutations() {}
 
@@ -58,6 +67,9 @@ public final class RestoreMutations {
                 stream.clearShortenedEnd();
             }
             stream.getConfigBuilder().setWriters(AllowedWriters.NONE_UNTIL_RECONCILED);
+        }
+        if (stream.hasArchive()) {
+            resetProgress(stream.getArchiveBuilder());
         }
         return stream.build().toByteArray();
     }
@@ -94,7 +106,16 @@ public final class RestoreMutations {
             long highestEpoch,
             long highestSeq,
             long highestVersion,
-            boolean shortened) {}
+            boolean shortened,
+            Archiving archiving) {}
+
+    /**
+     * What the archive has of a stream.
+     *
+     * @param policy the policy if it is newer than the backup, otherwise null
+     * @param disposable the copies that become garbage unless a segment has them, each with its end offset
+     */
+    public record Archiving(boolean hasObjects, @Nullable ArchivePolicy policy, Map<String, Long> disposable) {}
 
     /**
      * Gives a held stream new segments, and releases it. Of a stream that is not held, only the ended segments are replaced.
@@ -118,6 +139,7 @@ public final class RestoreMutations {
                         next.segments.addAll(0, rebuilt.segments());
                         next.head = Math.max(current.head(), rebuilt.head());
                         settle(current, rebuilt.unused(), garbageNotBefore, next);
+                        settleArchive(rebuilt.archiving(), garbageNotBefore, next);
                         next.stored = next.stored.toBuilder()
                                 .setLastVersion(Math.max(next.stored.getLastVersion(), rebuilt.highestVersion()))
                                 .build();
@@ -159,13 +181,76 @@ public final class RestoreMutations {
                             rebuilt.unused().stream().filter(listed::contains).toList(),
                             garbageNotBefore,
                             next);
+                    adoptPolicy(rebuilt.archiving(), next);
                 }));
+    }
+
+    /** Changes only where listed segments are stored. No copy becomes garbage. */
+    public static Mutation relocate(List<SegmentInfo> moved, Archiving archiving, long garbageNotBefore) {
+        Map<Long, SegmentInfo> bySeq = moved.stream().collect(Collectors.toMap(SegmentInfo::seq, segment -> segment));
+        return new Restoring(
+                "relocate",
+                current -> moved.stream().allMatch(segment -> hasContent(current, segment)),
+                current -> moved.stream().allMatch(segment -> segment.equals(current.segment(segment.seq()))),
+                current -> current.with(next -> {
+                    next.segments.replaceAll(segment -> bySeq.getOrDefault(segment.seq(), segment));
+                    addGarbage(moved.stream().map(SegmentInfo::ledger).toList(), garbageNotBefore, next);
+                    settleArchive(
+                            new Archiving(archiving.hasObjects(), archiving.policy(), Map.of()),
+                            garbageNotBefore,
+                            next);
+                }));
+    }
+
+    private static boolean hasContent(StreamMetadata stream, SegmentInfo segment) {
+        SegmentInfo listed = stream.segment(segment.seq());
+        return listed != null
+                && listed.storedIn(segment.copy(), segment.evicted()).equals(segment);
+    }
+
+    private static void adoptPolicy(Archiving archiving, StreamMetadata.Draft next) {
+        if (archiving.hasObjects()) {
+            StreamFeature.ARCHIVE.setIn(next);
+        }
+        if (archiving.policy() != null) {
+            next.config = next.config.withArchive(archiving.policy());
+        }
+    }
+
+    /** Empties the slot of the pending copy, and adds the copies that no segment has to the garbage. */
+    private static void settleArchive(Archiving archiving, long notBefore, StreamMetadata.Draft next) {
+        adoptPolicy(archiving, next);
+        Set<String> listed = new HashSet<>();
+        next.segments.stream().map(SegmentInfo::copy).filter(Objects::nonNull).forEach(listed::add);
+        next.stored.getArchive().getGarbageList().forEach(garbage -> listed.add(garbage.getCopy()));
+        archiving.disposable().forEach((copy, endOffset) -> {
+            if (!listed.contains(copy) && next.stored.getArchive().getGarbageCount() < GARBAGE_COPIES_MAX) {
+                next.discardCopy(copy, notBefore, endOffset);
+            }
+        });
+        if (next.stored.hasArchive()) {
+            next.changeArchive(archive -> resetProgress(archive.clearPendingCopy()));
+        }
+    }
+
+    /** The stream's {@code info} may have been overwritten since the backup. */
+    private static void resetProgress(ArchiveRecord.Builder archive) {
+        archive.clearInfoDigest()
+                .clearCursorsDigest()
+                .clearInfoMs()
+                .clearRequestedOffset()
+                .clearFailure()
+                .clearFailingSinceMs();
     }
 
     /** Empties the rewrite slot, resets compaction, adds the garbage, and sets the features that the segments need. */
     private static void settle(
             StreamMetadata current, List<LedgerId> unused, long garbageNotBefore, StreamMetadata.Draft next) {
-        addGarbage(current, unused, garbageNotBefore, next);
+        addGarbage(
+                Stream.concat(unused.stream(), Stream.ofNullable(current.rewriteLedger()))
+                        .toList(),
+                garbageNotBefore,
+                next);
         next.stored = next.stored.toBuilder()
                 .clearRewriteLedgerId()
                 .clearRewrite()
@@ -179,13 +264,14 @@ public final class RestoreMutations {
         }
     }
 
-    private static void addGarbage(
-            StreamMetadata current, List<LedgerId> unused, long notBefore, StreamMetadata.Draft next) {
+    private static void addGarbage(List<LedgerId> unused, long notBefore, StreamMetadata.Draft next) {
         Set<LedgerId> added = new TreeSet<>(unused);
-        if (current.rewriteLedger() != null) {
-            added.add(current.rewriteLedger());
-        }
-        next.segments.forEach(segment -> added.remove(segment.ledger()));
+        Set<LedgerId> used = next.segments.stream()
+                .filter(segment -> !segment.evicted())
+                .map(SegmentInfo::ledger)
+                .collect(Collectors.toSet());
+        added.removeAll(used);
+        next.garbage.removeIf(garbage -> used.contains(garbage.ledger()));
         next.garbage.forEach(garbage -> added.remove(garbage.ledger()));
         added.stream()
                 .limit(Math.max(0, GARBAGE_MAX - next.garbage.size()))

@@ -1,0 +1,140 @@
+package io.daybook.namespace.archive;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.metadata.ArchiveMutations;
+import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.RestoreMutations;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the copies that the streams of a namespace list with a store. Held streams are left to their restore.
+ *
+ * <p>Thread safety: confined to the archive's loop.
+ */
+final class ListedCopies {
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final int PARALLELISM = 8;
+    private static final int SEGMENTS_PER_WRITE = 1_000;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final StreamNodes streams;
+    private final Loop loop;
+
+    ListedCopies(MetaStore store, NamespaceLayout layout, Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.streams = new StreamNodes(store, layout);
+        this.loop = loop;
+    }
+
+    /** Describes the evicted segments that have no complete copy in {@code archive}. Null stands for an empty archive. */
+    Promise<SortedSet<String>> unreadableIn(@Nullable Archive archive) {
+        return compare(archive, false);
+    }
+
+    /** Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. */
+    Promise<SortedSet<String>> adaptTo(Archive archive) {
+        return compare(archive, true);
+    }
+
+    private Promise<SortedSet<String>> compare(@Nullable Archive archive, boolean adapt) {
+        SortedSet<String> unreadable = new TreeSet<>();
+        return forEachStream(stream -> absent(archive, stream).thenCompose(absent -> {
+                    absent.stream()
+                            .filter(SegmentInfo::evicted)
+                            .forEach(segment ->
+                                    unreadable.add("segment %d of stream %s".formatted(segment.seq(), stream.name())));
+                    return adapt
+                            ? forget(
+                                    stream.id(),
+                                    absent.stream().map(SegmentInfo::copy).toList())
+                            : loop.completed(null);
+                }))
+                .thenApply(done -> unreadable);
+    }
+
+    /** A copy is absent only if the stream lists it both before and after the listing. */
+    private Promise<List<SegmentInfo>> absent(@Nullable Archive archive, StreamMetadata stream) {
+        Set<String> unseen = new HashSet<>();
+        stream.segments().stream()
+                .map(SegmentInfo::copy)
+                .filter(Objects::nonNull)
+                .forEach(unseen::add);
+        Promise<Void> listed = archive == null || unseen.isEmpty()
+                ? loop.completed(null)
+                : new ArchiveCatalog(archive)
+                        .copies(stream.id(), unseen::contains)
+                        .thenAccept(found -> found.valid().stream()
+                                .filter(ArchiveCatalog.Copy::complete)
+                                .forEach(copy -> unseen.remove(copy.segment().copy())));
+        return listed.thenCompose(done -> streams.readLinearizable(stream.id(), loop))
+                .thenApply(latest -> latest == null || !isCompared(latest.value())
+                        ? List.of()
+                        : latest.value().segments().stream()
+                                .filter(segment -> unseen.contains(segment.copy())
+                                        && ArchiveState.isRetained(latest.value(), segment))
+                                .toList());
+    }
+
+    private Promise<Void> forget(StreamId stream, List<String> copies) {
+        int count = Math.min(copies.size(), SEGMENTS_PER_WRITE);
+        return new StreamMetadataHandle(streams, stream, loop)
+                .change(
+                        ArchiveMutations.forgetCopies(Set.copyOf(copies.subList(0, count))),
+                        Deadline.after(loop.clock(), METADATA_TIMEOUT),
+                        () -> true)
+                .thenCompose(done -> count == copies.size()
+                        ? loop.<Void>completed(null)
+                        : forget(stream, copies.subList(count, copies.size())))
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> null);
+    }
+
+    private static boolean isCompared(StreamMetadata stream) {
+        return StreamFeature.ARCHIVE.isSetIn(stream)
+                && stream.state() != StreamMetadata.LifeState.DELETING
+                && !RestoreMutations.isHeld(stream);
+    }
+
+    private Promise<Void> forEachStream(Function<StreamMetadata, Promise<Void>> action) {
+        return children(layout.streams())
+                .thenCompose(buckets -> Async.forEach(
+                        loop,
+                        buckets,
+                        PARALLELISM,
+                        bucket -> children(layout.streams() + "/" + bucket)
+                                .thenCompose(ids -> Async.forEach(
+                                        loop,
+                                        ids,
+                                        1,
+                                        id -> streams.readLinearizable(StreamId.parse(id), loop)
+                                                .thenCompose(found -> found != null && isCompared(found.value())
+                                                        ? action.apply(found.value())
+                                                        : loop.completed(null))))));
+    }
+
+    private Promise<List<String>> children(String path) {
+        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
+    }
+}

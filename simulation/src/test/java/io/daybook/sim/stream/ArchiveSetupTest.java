@@ -1,0 +1,125 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.ObjectStoreException;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.sim.SimObjectStore;
+import io.daybook.stream.archive.ArchiveConfig;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.proto.ArchiveGeneration;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
+import java.nio.charset.StandardCharsets;
+import java.util.SortedSet;
+import org.junit.jupiter.api.Test;
+
+class ArchiveSetupTest extends ArchiveFixture {
+    private static final String OTHER = "/other";
+
+    private final SimObjectStore other = new SimObjectStore(world.sim);
+    private final NamespaceFeatures features = new NamespaceFeatures(operator.metaStore(), world.layout(), loop);
+    private final ArchiveSetup setup;
+
+    ArchiveSetupTest() {
+        world.config = world.config.withArchive(ArchiveConfig.DEFAULT.withStores(
+                (uri, credentials) -> (uri.equals(OTHER) ? other : store).open(uri, credentials)));
+        setup = new ArchiveSetup(
+                operator.metaStore(), world.layout(), world.config.archive(), operator.entropy(), loop);
+        world.await(features.enable(StreamFeature.supported()));
+    }
+
+    @Test
+    void refusesAStoreThatIsFaultyOrInUse() {
+        store.full(true);
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).isInstanceOf(ObjectStoreException.class);
+        store.heal();
+        store.damagedGets(SimObjectStore.ALWAYS);
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).hasMessageContaining("wrong bytes");
+        store.heal();
+        other.write("photo", new byte[1]);
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.REPLACE)).hasMessageContaining("contains photo");
+        other.write(
+                "generations/1-ab",
+                ArchiveFormat.encode(
+                        ArchiveGeneration.newBuilder().setClusterId("foreign").build()));
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.TAKE_OVER)).hasMessageContaining("cluster foreign");
+        assertThat(location().getUri()).isEmpty();
+
+        assertThat(change(LOCATION, ArchiveSetup.Mode.KEEP)).isEmpty();
+    }
+
+    @Test
+    void refusesWhileAJanitorLacksTheFeature() {
+        world.await(new ConditionalWrites(operator.metaStore())
+                .update(world.layout().leader(), node -> "old".getBytes(StandardCharsets.UTF_8), loop));
+
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).hasMessageContaining("[old] do not support");
+    }
+
+    @Test
+    void canBeRepeatedAndRunConcurrently() {
+        ArchiveSetup.Change overtaken = world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP));
+        Promise<ArchiveLocation> concurrent = setup.init(LOCATION);
+        ArchiveLocation first = world.await(setup.init(LOCATION));
+        assertThat(world.await(concurrent)).isEqualTo(first);
+
+        // As after a crash before the metadata was changed.
+        world.await(features.setArchiveLocation(first, ArchiveLocation.getDefaultInstance()));
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+        assertThatThrownBy(() -> world.await(setup.apply(overtaken, namespace)))
+                .hasMessageContaining("another command");
+
+        assertThat(location()).isEqualTo(first);
+        assertThat(store.keys("")).hasSize(1);
+    }
+
+    @Test
+    void movesOnlyToALocationWithAllEvictedSegments() {
+        archiveTwoSegments();
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.KEEP)).hasMessageContaining("already has the archive");
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.REPLACE)).hasMessageContaining("lacks 1 evicted");
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        other.remove(key(0, "0"));
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.KEEP)).hasMessageContaining("segment 1 of stream s");
+
+        other.write(key(0, "0"), store.read(key(0, "0")));
+        assertThat(change(OTHER, ArchiveSetup.Mode.KEEP)).isEmpty();
+        assertThat(location().getUri()).isEqualTo(OTHER);
+    }
+
+    @Test
+    void copiesAgainAfterAReplacementWhichCanBeUndone() {
+        archiveTwoSegments();
+        store.unavailable(true);
+        assertThat(change(OTHER, ArchiveSetup.Mode.REPLACE)).containsExactly("segment 1 of stream s");
+        run(2);
+        assertThat(other.keys("")).contains(key(1, "0"), ArchiveFormat.infoKey(stream.id()));
+
+        store.heal();
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.TAKE_OVER)).hasMessageContaining("--replace");
+        assertThat(change(LOCATION, ArchiveSetup.Mode.REPLACE)).isEmpty();
+        run(2);
+        assertThat(store.keys("")).contains(key(1, "0"));
+        assertAllReadable();
+    }
+
+    private void archiveTwoSegments() {
+        create(CONFIG);
+        segments(2);
+        run(3);
+    }
+
+    private SortedSet<String> change(String uri, ArchiveSetup.Mode mode) {
+        return world.await(setup.plan(uri, mode).thenCompose(change -> setup.apply(change, namespace)));
+    }
+
+    private ArchiveLocation location() {
+        return world.await(features.archiveLocation());
+    }
+}
