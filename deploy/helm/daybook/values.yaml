@@ -37,6 +37,12 @@ credentials:
   secret: ""
   key: credentials
 
+# The Secret with the keys for an archive in S3, in the format of ~/.aws/credentials, and their name in the Secret.
+# Proxies, janitors and the tools pod mount it.
+archive:
+  secret: ""
+  key: credentials
+
 # The metadata URI of an external ZooKeeper, such as zk+hierarchical://zookeeper:2181/ledgers. If empty, the chart runs
 # its own ensemble.
 metadata: ""

@@ -12,6 +12,11 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}
 
+{{/* Not empty if the component reads or writes the archive. */}}
+{{- define "daybook.usesArchive" -}}
+{{ if has (last .) (list "proxy" "janitor" "tools") }}true{{ end }}
+{{- end }}
+
 {{/* The Secrets of a pod as a map from their directory below /run/daybook to the volume's source. */}}
 {{- define "daybook.secrets" -}}
 {{- $values := (first .).Values }}
@@ -37,6 +42,11 @@ tokens:
     {{- range $values.tokens.keys }}
     - {key: {{ quote . }}, path: {{ quote . }}}
     {{- end }}
+{{- end }}
+{{- if and (include "daybook.usesArchive" .) ($values.archive).secret }}
+archive:
+  secretName: {{ quote $values.archive.secret }}
+  items: [{key: {{ $values.archive.key | default "credentials" | quote }}, path: credentials}]
 {{- end }}
 {{- range $values.extraSecrets }}
 extra/{{ . }}: {secretName: {{ quote . }}}
@@ -131,7 +141,7 @@ env:
 {{/* The `env` of a container that runs commands. */}}
 {{- define "daybook.commandEnv" -}}
 {{ include "daybook.env" . }}
-  {{- include "daybook.commandVariables" (first .) | nindent 2 }}
+  {{- include "daybook.commandVariables" . | nindent 2 }}
 {{- end }}
 
 {{/* The variable ZONE, for a container's `env`. It is empty if the pod has no zone label. It takes no argument. */}}

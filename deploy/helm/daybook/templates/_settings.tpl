@@ -31,6 +31,9 @@ tls:
 {{- end }}
 
 {{- define "daybook.defaults.client" -}}
+{{- if (.Values.archive).secret }}
+archive: {credentials-file: /run/daybook/archive/credentials}
+{{- end }}
 {{- if .Values.bookie.zoneAware }}
 placement: {policy: zone-aware}
 {{- end }}
@@ -148,7 +151,11 @@ tls:
 {{- end }}
 {{- end }}
 
-{{/* The environment with which commands find the cluster without options. The argument is the root context. */}}
+{{/* The environment with which commands find the cluster without options. The argument is the list ($, COMPONENT). */}}
 {{- define "daybook.commandVariables" -}}
-{{- include "daybook.variables" (list "DAYBOOK" (include "daybook.settings" (list . "metadata" "client") | fromYaml)) | trim }}
+{{- $settings := include "daybook.settings" (list (first .) "metadata" "client") | fromYaml }}
+{{- if not (include "daybook.usesArchive" .) }}
+{{- $_ := unset ($settings.client | default dict) "archive" }}
+{{- end }}
+{{- include "daybook.variables" (list "DAYBOOK" $settings) | trim }}
 {{- end }}

@@ -147,4 +147,25 @@ class ChartValuesTest {
         assertThat(chart.named("try-tools", "Deployment").toString())
                 .contains("\"DAYBOOK_CLIENT_PLACEMENT_POLICY\",\"value\":\"zone-aware\"");
     }
+
+    @Test
+    void givesTheArchivesKeysOnlyToProxiesJanitorsAndTools() throws Exception {
+        RenderedChart before = RenderedChart.of(CERT_MANAGER, "backup.claim=backups");
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "backup.claim=backups,archive.secret=s3,archive.key=keys");
+        assertThat(chart.all("StatefulSet", "Deployment", "CronJob"))
+                .filteredOn(each -> !before.resources().contains(each))
+                .allSatisfy(each -> assertThat(each.toString())
+                        .contains(
+                                "\"secretName\":\"s3\"",
+                                "{\"key\":\"keys\",\"path\":\"credentials\"}",
+                                "\"mountPath\":\"/run/daybook/archive\"",
+                                "DAYBOOK_CLIENT_ARCHIVE_CREDENTIALS_FILE"))
+                .extracting(RenderedChart::nameOf)
+                .containsExactlyInAnyOrder("try-proxy", "try-janitor", "try-tools");
+        JsonNode files = chart.named("try-settings", "ConfigMap").get("data");
+        assertThat(List.of(
+                        files.get("proxy.yaml").asText(),
+                        files.get("janitor.yaml").asText()))
+                .allSatisfy(file -> assertThat(file).contains("credentials-file: /run/daybook/archive/credentials"));
+    }
 }
