@@ -26,6 +26,7 @@
     <module>bookie</module>
     <module>stream-api</module>
     <module>namespace</module>
+    <module>archive-s3</module>
     <module>backup</module>
     <module>migrate</module>
     <module>admin</module>
@@ -70,6 +71,7 @@
     <yammer.metrics.version>2.2.0</yammer.metrics.version>
     <jctools.version>4.0.7</jctools.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <awssdk.version>2.59.7</awssdk.version>
     <nimbus.version>10.11.1</nimbus.version>
     <uplot.version>1.6.30</uplot.version>
     <armeria.version>1.35.0</armeria.version>
@@ -93,6 +95,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
     <archunit.version>1.5.0</archunit.version>
+    <s3proxy.version>4.1.0</s3proxy.version>
     <selenium.version>4.53.0</selenium.version>
     <jmh.version>1.37</jmh.version>
     <reactive.tck.version>1.0.4</reactive.tck.version>
@@ -245,6 +248,11 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-archive-s3</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -753,6 +761,10 @@
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
             <argLine>@{argLine} ${tests.jit} ${tests.pages} -XX:MetaspaceSize=128m -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
+            <environmentVariables>
+              <!-- The AWS SDK must never ask the host for credentials -->
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
+            </environmentVariables>
             <systemPropertyVariables>
               <io.netty.leakDetection.level>${tests.leakDetection}</io.netty.leakDetection.level>
               <!-- Report where a leaked buffer was allocated, without recording a stack trace for each access -->

@@ -62,6 +62,11 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-archive-s3</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-migrate</artifactId>
         <version>${project.version}</version>
       </dependency>

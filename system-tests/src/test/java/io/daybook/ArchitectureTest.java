@@ -113,6 +113,7 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule eachPackageImportsOnlyLowerLayers = inThisOrder(
             "base..",
+            "s3",
             // ledger-core
             "ledger",
             "ledger.digest.. ledger.protocol.. ledger.metadata..",
@@ -198,6 +199,10 @@ final class ArchitectureTest {
             .mayNotImport("io.daybook.sim..", "io.daybook.bookie.memory");
 
     // ---- libraries
+
+    @ArchTest
+    static final ArchRule onlyTheS3StoreUsesTheAwsSdk =
+            in("io.daybook..").except("io.daybook.s3").mayNotImport("software.amazon..", "io.daybook.s3");
 
     @ArchTest
     static final ArchRule onlyTheIndexUsesRocksDb =

@@ -46,6 +46,9 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         // At DEBUG, these log whole requests, including tokens and records.
         logs.getLogger("com.linecorp.armeria.logging.traffic").setLevel(Level.INFO);
         logs.getLogger("io.grpc.netty").setLevel(Level.WARN);
+        // At DEBUG, these log the headers of S3 requests, with the session token. Daybook reports failures itself.
+        logs.getLogger("software.amazon.awssdk").setLevel(Level.ERROR);
+        logs.getLogger("io.netty.handler.logging").setLevel(Level.WARN);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 

@@ -47,6 +47,15 @@ final class Jars {
                 "org.apache.jute.Record");
     }
 
+    /** Returns the S3 store and the AWS SDK, without Netty. */
+    static List<Path> s3Store() {
+        Stream<Path> sdk = Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .filter(jar -> jar.contains("awssdk"))
+                .map(Path::of);
+        return Stream.concat(containing("io.daybook.s3.S3Provider", "org.reactivestreams.Publisher").stream(), sdk)
+                .toList();
+    }
+
     static List<Path> netty41() {
         try (Stream<Path> jars = Files.list(BUILD.resolve("jars/netty-4.1"))) {
             return jars.toList();

@@ -1,0 +1,72 @@
+package io.daybook.s3;
+
+import io.daybook.base.config.TextEncodings;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+
+/**
+ * Reads the keys of the profile {@code default}, or of the only profile, from a file in the format of {@code ~/.aws/credentials}. Unlike the parser of the SDK, this one never logs or reports any of the content.
+ */
+final class S3CredentialsFile {
+    private static final String DEFAULT_PROFILE = "default";
+
+    private S3CredentialsFile() {}
+
+    static AwsCredentials read(Path file) throws IOException {
+        Map<String, Map<String, String>> profiles = profiles(file);
+        Map<String, String> profile =
+                profiles.size() == 1 ? profiles.values().iterator().next() : profiles.get(DEFAULT_PROFILE);
+        if (profile == null) {
+            throw invalid(file, "it has no keys in the profile [default]");
+        }
+        if (profile.containsKey("role_arn") || profile.containsKey("credential_process")) {
+            throw invalid(
+                    file,
+                    "it may only have keys; for a role or a process, name the file in AWS_SHARED_CREDENTIALS_FILE instead");
+        }
+        String id = value(file, profile, "aws_access_key_id");
+        String secret = value(file, profile, "aws_secret_access_key");
+        return profile.getOrDefault("aws_session_token", "").isEmpty()
+                ? AwsBasicCredentials.create(id, secret)
+                : AwsSessionCredentials.create(id, secret, value(file, profile, "aws_session_token"));
+    }
+
+    private static Map<String, Map<String, String>> profiles(Path file) throws IOException {
+        Map<String, Map<String, String>> profiles = new HashMap<>();
+        String profile = DEFAULT_PROFILE;
+        List<String> lines = TextEncodings.read(file).lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i).replaceFirst("(^|\\s)[#;].*", "").strip();
+            String[] pair = line.split("\\s*=\\s*", 2);
+            if (line.startsWith("[") && line.endsWith("]")) {
+                profile = line.substring(1, line.length() - 1).strip();
+            } else if (pair.length == 2) {
+                profiles.computeIfAbsent(profile, name -> new HashMap<>())
+                        .put(pair[0].toLowerCase(Locale.ROOT), pair[1]);
+            } else if (!line.isEmpty()) {
+                throw invalid(file, "line %d is neither [PROFILE] nor NAME = VALUE".formatted(i + 1));
+            }
+        }
+        return profiles;
+    }
+
+    private static String value(Path file, Map<String, String> profile, String name) throws IOException {
+        String value = profile.getOrDefault(name, "");
+        if (!value.matches("[ -~]+") || value.matches("([\"']).*\\1")) {
+            throw invalid(file, "it needs the line %s = VALUE, in ASCII and without quotes".formatted(name));
+        }
+        return value;
+    }
+
+    private static IOException invalid(Path file, String reason) {
+        return new FileSystemException(file.toString(), null, reason);
+    }
+}

@@ -1,0 +1,78 @@
+package io.daybook.s3;
+
+import io.daybook.base.objects.ObjectRequests.Pending;
+import io.daybook.base.seam.ObjectStoreException.Kind;
+import java.net.UnknownHostException;
+import java.util.Objects;
+import java.util.Set;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.SdkResponse;
+
+/**
+ * Classifies and describes the failures of the SDK. Only the status and the code of an error response are reported, because its text may repeat the access key or the session token.
+ */
+final class S3Failures {
+    // These have the status 400.
+    private static final Set<String> TOKEN_ERRORS = Set.of("ExpiredToken", "InvalidToken", "TokenRefreshRequired");
+    private static final int CAUSES_MAX = 16;
+
+    private S3Failures() {}
+
+    /** Any other 404 may be about the bucket, or come from a gateway that has lost its route. */
+    static boolean isAbsent(Throwable failure) {
+        return failure instanceof AwsServiceException error
+                && error.statusCode() == 404
+                && code(error).equals("NoSuchKey");
+    }
+
+    static boolean isBeyondEnd(Throwable failure) {
+        return failure instanceof AwsServiceException error && error.statusCode() == 416;
+    }
+
+    static void report(Throwable failure, Pending<?> request) {
+        if (failure instanceof AwsServiceException error) {
+            String code = code(error);
+            boolean denied = error.statusCode() == 401 || error.statusCode() == 403 || TOKEN_ERRORS.contains(code);
+            String response = ("HTTP " + error.statusCode() + " " + code).strip();
+            request.fail(denied ? Kind.DENIED : Kind.UNAVAILABLE, response + "; " + advice(code, denied), null);
+            return;
+        }
+        Throwable root = failure;
+        for (int depth = 0; depth < CAUSES_MAX && root.getCause() != null; depth++) {
+            root = root.getCause();
+        }
+        // The outer exceptions quote the responses to earlier attempts.
+        String reason = root instanceof UnknownHostException
+                ? "unknown host " + root.getMessage()
+                : Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+        request.fail(Kind.UNAVAILABLE, reason + "; check the endpoint and the store", null);
+    }
+
+    /** Reports a successful response that S3 would not have sent. */
+    static void reportForeign(SdkResponse response, Pending<?> request) {
+        request.fail(
+                Kind.UNAVAILABLE,
+                "HTTP %d, but not a valid S3 response; check the endpoint"
+                        .formatted(response.sdkHttpResponse().statusCode()),
+                null);
+    }
+
+    private static String code(AwsServiceException error) {
+        String code =
+                error.awsErrorDetails() == null ? null : error.awsErrorDetails().errorCode();
+        return code != null && code.matches("[\\w.]{1,64}") ? code : "";
+    }
+
+    private static String advice(String code, boolean denied) {
+        return switch (code) {
+            case "NoSuchBucket" -> "create the bucket, or correct its name";
+            case "PermanentRedirect", "AuthorizationHeaderMalformed" -> "check the region";
+            case "RequestTimeTooSkewed" -> "synchronize the clocks of this host and the store";
+            case "InvalidObjectState" -> "restore the object to a storage class that can be read directly";
+            default ->
+                denied
+                        ? "check the credentials, and that they may get, put, list and delete objects"
+                        : "check the endpoint and the store";
+        };
+    }
+}
