@@ -58,6 +58,9 @@ final class UnsupportedDefaultsTest {
                     assertThat(classes.get(type).getAllSubclasses()).isNotEmpty();
                 });
         assertThat(notOverridden(classes))
+
+                // These serve only the commands that read an archive without a cluster.
+                .filteredOn(method -> !method.startsWith("ArchiveNamespace.") && !method.startsWith("ArchivedStream."))
                 .as("methods that fail with Unsupported")
                 .containsExactlyInAnyOrderElementsOf(NOT_THROUGH_PROXIES);
     }

@@ -3,13 +3,16 @@ package io.daybook.cli.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.CommandOutcome;
+import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.RewriteLimits;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
@@ -20,9 +23,13 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.RestoreMutations;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.StreamState;
+import io.daybook.stream.writer.WriterConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +69,9 @@ class ArchiveCommandTest {
         proxy = ProxyProcess.start(new ProxyProcess.Config(
                 cluster.uri(),
                 ClientConfig.DEFAULT,
-                NamespaceConfig.DEFAULT,
+
+                // A short grace period also shortens the intervals of the janitor.
+                NamespaceConfig.DEFAULT.withWriter(WriterConfig.DEFAULT.withReadGrace(Duration.ZERO)),
                 ProxyConfig.DEFAULT,
                 ScanConfig.DEFAULT,
                 RewriteLimits.DEFAULT));
@@ -205,6 +214,34 @@ class ArchiveCommandTest {
             Files.delete(generation);
         }
         ok(run("archive run empty"));
+    }
+
+    @Test
+    void deletesNothingOfAHeldOrUnreadableStream() throws IOException {
+        StreamId id = new StreamId(0xee);
+        Path object = Files.writeString(
+                Files.createDirectories(root.resolve(ArchiveFormat.copyPrefix(id, "aa")))
+                        .resolve("0"),
+                "x");
+        byte[] held = RestoreMutations.hold(
+                StreamMetadataFormat.encode(StreamMetadata.created(id, "held", StreamConfig.DEFAULT, 1)));
+        String path = NamespaceLayout.of("/daybook", "default").stream(id);
+        try (Connection connection = Connection.open(cluster.uri().toString(), ClientConfig.DEFAULT)) {
+            connection.store().ensure(path, connection.loop()).join();
+            for (byte[] node : List.of(held, new byte[] {-1})) {
+                connection
+                        .store()
+                        .cas(path, node, MetaStore.ANY_VERSION, connection.loop())
+                        .join();
+                assertThat(problems(run("archive check --delete-unlisted --yes --id " + id)))
+                        .startsWith("skipped");
+            }
+            connection
+                    .store()
+                    .delete(path, MetaStore.ANY_VERSION, connection.loop())
+                    .join();
+        }
+        assertThat(object).exists();
     }
 
     /** Archives three segments of two records, and returns the stream's directory. */
