@@ -1,6 +1,7 @@
 package io.daybook.cli.archive;
 
 import io.daybook.base.error.FileReason;
+import io.daybook.base.file.Directories;
 import io.daybook.base.objects.ObjectStores;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.cli.connection.ConnectedCommand;
@@ -106,7 +107,7 @@ final class ArchiveInit extends ConnectedCommand {
 
     private static void createDirectory(Path directory) {
         try {
-            Files.createDirectories(directory);
+            Directories.create(directory);
         } catch (IOException failure) {
             throw new CommandFailure(
                     ExitCode.FAILED,

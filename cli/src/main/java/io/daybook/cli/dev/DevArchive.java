@@ -2,6 +2,7 @@ package io.daybook.cli.dev;
 
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.file.Directories;
 import io.daybook.base.objects.ObjectStores;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.cli.connection.Connection;
@@ -78,7 +79,7 @@ final class DevArchive {
                     "this data directory is from an earlier release, and has no archive; to get one, run 'daybook cluster enable archive' and restart");
             return;
         }
-        Files.createDirectories(directory);
+        Directories.create(directory);
         rememberPath();
         try (SameClusterStore store = connection.openBoundStore()) {
             new ArchiveSetup(store, layout, connection.archiveConfig(), new SecureEntropy(), connection.loop())

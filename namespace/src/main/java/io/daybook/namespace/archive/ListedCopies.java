@@ -18,7 +18,7 @@ import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -77,7 +77,7 @@ final class ListedCopies {
 
     /** A copy is absent only if the stream lists it both before and after the listing. */
     private Promise<List<SegmentInfo>> absent(@Nullable Archive archive, StreamMetadata stream) {
-        Set<String> unseen = new HashSet<>();
+        Set<String> unseen = new LinkedHashSet<>();
         stream.segments().stream()
                 .map(SegmentInfo::copy)
                 .filter(Objects::nonNull)
