@@ -18,6 +18,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,7 @@ public final class SimObjectStore implements ObjectStore.Opener {
     private Duration lateness = Duration.ZERO;
     private int damagedPuts;
     private int damagedGets;
+    private Consumer<String> onChange = key -> {};
 
     /** The kinds of requests. */
     public enum Operation {
@@ -173,6 +175,26 @@ public final class SimObjectStore implements ObjectStore.Opener {
         return requests.values().stream().mapToLong(Long::longValue).sum();
     }
 
+    /** Sets the listener that gets the key of each object which a request has just stored or deleted. */
+    public void onChange(Consumer<String> listener) {
+        onChange = listener;
+    }
+
+    /** Returns a store without faults in another world, which has the current objects. */
+    public SimObjectStore copyTo(SimWorld other) {
+        SimObjectStore copy = new SimObjectStore(other);
+        objects.forEach(
+                (key, object) -> copy.objects.put(key, new Stored(object.bytes.clone(), object.modifiedMillis)));
+        return copy;
+    }
+
+    private void store(Map<String, Stored> target, String key, Stored object) {
+        target.put(key, object);
+        if (target == objects) {
+            onChange.accept(key);
+        }
+    }
+
     private Stored existing(String key) {
         return Objects.requireNonNull(objects.get(key), () -> "there is no object " + key);
     }
@@ -224,10 +246,10 @@ public final class SimObjectStore implements ObjectStore.Opener {
                         damageAtRate(joined.array(), damagedPuts), loop.clock().millis());
                 Map<String, Stored> target = target();
                 if (random.chance(latePuts) && world.happens("object-late-put")) {
-                    world.later(lateness.toNanos(), () -> target.put(key, object));
+                    world.later(lateness.toNanos(), () -> store(target, key, object));
                     throw failure(Kind.UNAVAILABLE, key, "the request timed out");
                 }
-                target.put(key, object);
+                store(target, key, object);
                 return null;
             });
         }
@@ -268,7 +290,9 @@ public final class SimObjectStore implements ObjectStore.Opener {
         public Promise<Void> delete(String key, Loop loop) {
             ObjectArguments.checkKey(key);
             return send(Operation.DELETE, key, loop, () -> {
-                target().remove(key);
+                if (target().remove(key) != null && !wrong) {
+                    onChange.accept(key);
+                }
                 return null;
             });
         }

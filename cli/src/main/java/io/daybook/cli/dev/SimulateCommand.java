@@ -61,7 +61,7 @@ public final class SimulateCommand implements Callable<Integer> {
             names = "--runs",
             paramLabel = "N",
             description =
-                    "number of schedules per scenario (default: 1000); without --scenario, repair, failover, leaders, groups and compaction run one in 10, takeover-on-disk one in 40 and cluster one in 100; with --mutants, the maximum per bug (default: 1000000)")
+                    "number of schedules per scenario (default: 1000); without --scenario, repair, failover, leaders, groups, compaction and archive run one in 10, takeover-on-disk one in 40 and cluster one in 100; with --mutants, the maximum per bug (default: 1000000)")
     private @Nullable Long runs;
 
     @Option(

@@ -20,7 +20,6 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
-import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -186,7 +185,7 @@ final class Archiver {
                 .thenCompose(found -> {
                     if (found == null
                             || !ArchiveState.mayHaveObjects(found.value())
-                            || RestoreMutations.isHeld(found.value())
+                            || ArchiveState.awaitsRestore(found.value())
                             || !share.contains(id)) {
                         backlogs.remove(id);
                         backoffs.remove(id);

@@ -112,6 +112,7 @@ final class ClusterFaults {
     /** Ends all faults: servers restart unless they were removed, and the wrong clock is corrected. */
     void end() {
         stepClock(totalSkew.negated());
+        cluster.archive().heal();
         world.heal();
     }
 

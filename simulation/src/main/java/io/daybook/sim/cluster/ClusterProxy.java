@@ -168,6 +168,7 @@ final class ClusterProxy {
                         streamNodes,
                         client.ledgers(),
                         JanitorConfig.of(config.writer()),
+                        config.archive(),
                         address(),
                         node.entropy(),
                         loop)

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -50,6 +51,7 @@ final class ClusterRun {
     private final SortedMap<String, Importer> importers = new TreeMap<>();
     private final StreamChecks streams;
     private final NamePoller poller;
+    private final ClusterArchive archive;
 
     /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
@@ -66,6 +68,7 @@ final class ClusterRun {
         this.storage = new StorageChecks(cluster);
         this.poller = new NamePoller(cluster, catalog);
         this.streams = new StreamChecks(cluster, catalog, "checker");
+        this.archive = new ClusterArchive(cluster, catalog, operator);
     }
 
     void run() {
@@ -116,6 +119,7 @@ final class ClusterRun {
 
     private void step(Duration pauseMax) {
         String name = anyName();
+        archive.step(name);
         if (random.flip()) {
             poller.maybeDelayWatches();
             command(name);
@@ -161,13 +165,15 @@ final class ClusterRun {
             drain.suspend(true);
         }
         List<BookieId> drained = drain != null && drain.isDone() ? List.of(drain.bookie()) : List.of();
+
         int variant = random.below(8);
         if (variant == 0) {
             faults.end();
             importers.values().forEach(Importer::stop);
-            new LossyRestore(cluster, catalog, streams).run(restore, operator, anyBookies(), drained);
+            new LossyRestore(cluster, catalog, streams).run(restore, operator, archive, anyBookies(), drained);
             return false;
         }
+        archive.beginRestore();
         restore.loseAndLoad(Duration.ofNanos(random.magnitude(100_000_000, 60_000_000_000L)));
         if (variant == 1) {
             List<ClusterBookie> unreachable = anyBookies();
@@ -185,6 +191,7 @@ final class ClusterRun {
         if (drain != null) {
             drain.suspend(false);
         }
+        archive.endRestore();
         reconciled = restore;
         return true;
     }
@@ -269,7 +276,7 @@ final class ClusterRun {
         await(Invariant.PROGRESS, streams::invisibleRecord);
         streams.checkRecords();
         await(Invariant.SPACE_FREED, streams::overdueRetention);
-        await(Invariant.COPIES_RESTORED, () -> storage.missingCopy(streams.segmentLedgers()));
+        await(Invariant.COPIES_RESTORED, () -> storage.missingCopy(neededLedgers()));
     }
 
     /** Checks that every stream is writable and still knows its producers. */
@@ -281,15 +288,24 @@ final class ClusterRun {
     }
 
     private void checkSpace() {
-        await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
+        await(Invariant.ARCHIVE_PROGRESS, archive::remainingWork);
+        archive.checkRecords(streams);
+        await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
         streams.checkRecords();
         if (random.below(4) == 0) {
             Catalog.NAMES.forEach(operator::delete);
-            await(Invariant.SPACE_FREED, () -> storage.garbage(streams.segmentLedgers()));
+            await(Invariant.ARCHIVE_PROGRESS, archive::remainingWork);
+            await(Invariant.SPACE_FREED, () -> storage.garbage(neededLedgers()));
             if (reconciled == null) {
                 await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
             }
         }
+    }
+
+    private Set<Long> neededLedgers() {
+        Set<Long> ledgers = streams.segmentLedgers();
+        ledgers.addAll(archive.locationLedgers());
+        return ledgers;
     }
 
     private @Nullable String busyImporter() {

@@ -24,7 +24,11 @@ enum Invariant {
     LOSS_REPORTED("H9"),
 
     /** A request by name reaches the stream that has the name, and a read includes all segments that have ended. */
-    NAME_CURRENT("H10");
+    NAME_CURRENT("H10"),
+    /** The archive alone yields a correct prefix of each stream. */
+    ARCHIVE_COMPLETE("A3"),
+    /** Once faults end, everything that is due is copied, evicted and deleted. */
+    ARCHIVE_PROGRESS("A6");
 
     private final String code;
 

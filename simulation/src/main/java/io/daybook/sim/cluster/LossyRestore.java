@@ -15,7 +15,7 @@ import java.util.TreeSet;
 
 /**
  * Loses the disks of more bookies than the replication tolerates, together with the metadata. The restore must fail until
- * the operator accepts the loss, and must then keep every segment that the other bookies have. The run ends there, because the cluster cannot
+ * the operator accepts the loss, and must then keep every segment that is evicted, or that the other bookies have. The run ends there, because the cluster cannot
  * restore all copies.
  */
 final class LossyRestore {
@@ -34,12 +34,19 @@ final class LossyRestore {
     }
 
     /** Runs the loss and the restore. All other faults must have ended. */
-    void run(BackupRestore restore, Operator operator, List<ClusterBookie> victims, List<BookieId> drained) {
+    void run(
+            BackupRestore restore,
+            Operator operator,
+            ClusterArchive archive,
+            List<ClusterBookie> victims,
+            List<BookieId> drained) {
         world.runFor(FLUSH_TIME);
         SortedMap<String, StreamInfo> before = new TreeMap<>();
         catalog.streams().keySet().forEach(name -> before.put(name, streams.describe(name)));
         victims.forEach(ClusterBookie::wipe);
         SortedSet<Long> complete = completeLedgers();
+        boolean findsArchive = complete.containsAll(archive.locationLedgers());
+        archive.beginRestore();
         restore.loseAndLoad(Duration.ofSeconds(1));
         victims.stream().map(ClusterBookie::node).filter(node -> !node.alive()).forEach(SimNode::restart);
 
@@ -52,7 +59,7 @@ final class LossyRestore {
             TrackedStream stream = Objects.requireNonNull(catalog.find(name));
             long head = Math.max(stream.truncatedBefore(), restore.heads().getOrDefault(info.id(), 0L));
             info.segments().stream()
-                    .filter(segment -> complete.contains(segment.ledger())
+                    .filter(segment -> (segment.ledger() < 0 ? findsArchive : complete.contains(segment.ledger()))
                             && segment.endOffset() > Math.max(head, segment.startOffset()))
                     .forEach(segment ->
                             restarted.checkRange(stream, Math.max(head, segment.startOffset()), segment.endOffset()));

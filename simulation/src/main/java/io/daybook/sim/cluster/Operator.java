@@ -1,16 +1,25 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.backup.RetryingMetaStore;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
+import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.archive.LocationLog;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
+import io.daybook.sim.stream.SimArchive;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.LogStream;
@@ -26,6 +35,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -60,6 +70,7 @@ final class Operator {
     // The same for all streams of a run, because a request by name can reach a later stream.
     private final CompactionPolicy compaction;
     private int fragmentations;
+    private ArchivePolicy archive = ArchivePolicy.OFF;
 
     Operator(SimCluster cluster, Catalog catalog) {
         this.world = cluster.world();
@@ -89,6 +100,7 @@ final class Operator {
                 .withCodec(Codec.NONE)
                 .withEventTimes(random.flip())
                 .withRetention(anyRetention())
+                .withArchive(archive)
                 .withCompaction(compaction)
                 .withSegmentSizeMax(random.flip() ? DataSize.kibibytes(64) : DataSize.gibibytes(1));
         catalog.beginChange(name);
@@ -174,6 +186,37 @@ final class Operator {
         stream.limit(next);
         untilAcknowledged(
                 "configure " + name, () -> handle(name, stream).configure(config -> config.withRetention(next)));
+    }
+
+    /** Runs {@code archive init}, and returns the id of the system stream that has the location. */
+    StreamId initArchive(NamespaceLayout layout) {
+        MetaStore store = new RetryingMetaStore(client.store());
+        ArchiveSetup setup = new ArchiveSetup(
+                store,
+                layout,
+                cluster.archive().config(),
+                world.node("operator").entropy(),
+                client.loop());
+        return untilAcknowledged(
+                "create the archive",
+                () -> setup.plan(SimArchive.URI, ArchiveSetup.Mode.KEEP)
+                        .thenCompose(change -> setup.apply(change, client.namespace()))
+                        .thenCompose(done -> SystemDirectory.find(store, layout, LocationLog.STREAM, client.loop()))
+                        .thenApply(Objects::requireNonNull)
+                        .recover(MetaException.class, failure -> {
+                            throw new StreamException.Unavailable(
+                                    StreamException.Outcome.UNKNOWN, failure.toString(), failure);
+                        }));
+    }
+
+    /** Sets the archive policy of the stream of this name, and of all new streams. */
+    void archive(String name, ArchivePolicy policy) {
+        archive = policy;
+        TrackedStream stream = catalog.find(name);
+        if (stream != null) {
+            untilAcknowledged(
+                    "configure " + name, () -> handle(name, stream).configure(config -> config.withArchive(policy)));
+        }
     }
 
     /** Changes the replication of a stream's later segments. */

@@ -26,6 +26,7 @@ import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.SimArchive;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.writer.WriterConfig;
@@ -59,6 +60,7 @@ final class SimCluster {
     private final ClusterLayout layout;
     private final SimMetadata.Backup emptyMetadata;
     private final NamespaceConfig namespaceConfig;
+    private final SimArchive archive;
     private final List<ClusterBookie> bookies = new ArrayList<>();
     private final List<ClusterProxy> proxies = new ArrayList<>();
 
@@ -99,10 +101,12 @@ final class SimCluster {
         SimNode installer = world.node("installer");
         this.layout = world.await(
                 ClusterLayout.init(installer.metaStore(), URI, installer.entropy(), installer.loop("main")));
+        this.archive = new SimArchive(world);
         this.namespaceConfig = NamespaceConfig.builder()
                 .recordSegmentsMax(random.flip() ? 4 : StreamNodes.SEGMENTS_MAX)
                 .writer(writers)
-                .build();
+                .build()
+                .withArchive(archive.config());
         GcConfig gc = new GcConfig(Duration.ofSeconds(30), ABSENCE_CONFIRMATION);
         RepairConfig repair = RepairConfig.builder()
                 .lostAfter(Duration.ofSeconds(random.between(0, 40)))
@@ -151,6 +155,11 @@ final class SimCluster {
      */
     int recordBytesMin() {
         return isBulk() ? 4_000 : 1_000;
+    }
+
+    /** Returns the object store of all clients, which is unused until the namespace gets an archive. */
+    SimArchive archive() {
+        return archive;
     }
 
     ClusterLayout layout() {

@@ -152,7 +152,7 @@ final class StreamChecks {
                 .forEach(each -> checkRecord(stream, each, records, from));
     }
 
-    private SortedMap<Long, ReadRecord> read(String name, StartPosition start, long tail) {
+    SortedMap<Long, ReadRecord> read(String name, StartPosition start, long tail) {
         SortedMap<Long, ReadRecord> records = new TreeMap<>();
         try (StreamReader reader = world.await(
                 namespace.openReader(name, start, ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED)))) {

@@ -29,6 +29,6 @@ public final class CompactionScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("compaction mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new CompactionRun(world).run());
+        return ScenarioResult.of(world, options, () -> new CompactionRun(new KeyedWorkload(world, true, null)).run());
     }
 }

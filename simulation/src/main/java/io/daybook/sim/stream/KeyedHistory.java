@@ -10,6 +10,7 @@ import io.daybook.sim.SimWorld;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import io.netty.buffer.Unpooled;
@@ -21,6 +22,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * as they arrive in the ledgers, because a record can be removed before any reader sees it.
  */
 final class KeyedHistory {
+    /** The invariant that a false loss violates. */
+    final String lossRule;
+
     private final SimWorld sim;
     private final CompactionPolicy policy;
     private final List<Original> originals = new ArrayList<>();
@@ -37,12 +42,14 @@ final class KeyedHistory {
     // The offsets that have been in an unreadable entry.
     private final BitSet damaged = new BitSet();
     private long truncatedBefore;
+    private final List<Class<? extends StreamException>> permittedFailures = new ArrayList<>();
 
     private record Original(ReadRecord record, SimLedger ledger) {}
 
     private record DataEntry(SimLedger ledger, long id, BatchHeader header) {}
 
-    KeyedHistory(SimWorld sim, CompactionPolicy policy) {
+    KeyedHistory(SimWorld sim, CompactionPolicy policy, String lossRule) {
+        this.lossRule = lossRule;
         this.sim = sim;
         this.policy = policy;
     }
@@ -116,6 +123,15 @@ final class KeyedHistory {
         entries.forEach(entry -> entry.ledger().lost.clear());
     }
 
+    /** Lets readers end with this failure from now on. */
+    void permitFailure(Class<? extends StreamException> type) {
+        permittedFailures.add(type);
+    }
+
+    boolean isPermitted(Throwable failure) {
+        return permittedFailures.stream().anyMatch(type -> type.isInstance(failure));
+    }
+
     boolean wasDamaged() {
         return !damaged.isEmpty();
     }
@@ -131,15 +147,16 @@ final class KeyedHistory {
     void checkGap(Gap gap) {
         switch (gap.reason()) {
             case REMOVED -> checkHole(gap.from(), gap.to());
-            case TRUNCATED -> require(gap.to() <= truncatedBefore, "C6", "no truncation explains %s", gap);
+            case TRUNCATED -> require(gap.to() <= truncatedBefore, lossRule, "no truncation explains %s", gap);
             case LOST, CORRUPT ->
-                require(damaged.nextClearBit((int) gap.from()) >= gap.to(), "C6", "no damage explains %s", gap);
+                require(damaged.nextClearBit((int) gap.from()) >= gap.to(), lossRule, "no damage explains %s", gap);
         }
     }
 
     /** Checks that compaction may have removed all records of a range by now. */
     void checkHole(long from, long to) {
         for (long offset = Math.max(from, truncatedBefore); offset < to; offset++) {
+            require(policy.enabled(), lossRule, "offset %d is missing without compaction", offset);
             ReadRecord record = record(offset);
             Original successor = successor(record);
             if (successor != null && mayBeCompacted(successor)) {
@@ -149,7 +166,7 @@ final class KeyedHistory {
                 require(offset < end() - 1, "C4", "the last record, at offset %d, is missing", offset);
                 continue;
             }
-            require(!damaged.get((int) offset), "C6", "the unreadable offset %d has become a hole", offset);
+            require(!damaged.get((int) offset), lossRule, "the unreadable offset %d has become a hole", offset);
             require(successor == null, "C4", "offset %d is missing, but its successor is beyond the limit", offset);
             require(!isTombstone(record), "C3", "the tombstone at offset %d is missing within its retention", offset);
             require(false, "C1", "offset %d is missing, but has the newest value of '%s'", offset, key(record));
@@ -181,6 +198,32 @@ final class KeyedHistory {
             } else if (readingTime.compareTo(policy.tombstoneRetention()) < 0) {
                 require(found == null || isTombstone(found), "C3", "%s is back after %s", found, expected);
             }
+        }
+    }
+
+    /** Checks that {@code records} are a valid state of the stream at the time when it ended at {@code end}. */
+    void checkPrefix(SortedMap<Long, ReadRecord> records, long end) {
+        records.forEach((offset, record) -> require(
+                record.equals(record(offset)), "A3", "the archive has %s instead of %s", record, record(offset)));
+        Set<String> keys = new HashSet<>();
+        for (long offset = truncatedBefore; offset < end; offset++) {
+            ReadRecord record = record(offset);
+            if (records.containsKey(offset)) {
+                if (isTombstone(record)) {
+                    keys.remove(key(record));
+                } else {
+                    keys.add(key(record));
+                }
+                continue;
+            }
+            Original successor = successor(record);
+            boolean superseded = successor != null && successor.record().offset() < end;
+            require(
+                    policy.enabled() && (superseded || (isTombstone(record) && !keys.contains(key(record)))),
+                    "A3",
+                    "the archive ends at %d, but lacks %s",
+                    end,
+                    record);
         }
     }
 }

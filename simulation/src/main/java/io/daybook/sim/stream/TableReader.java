@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Follows a compacted stream slowly, cancels some of its reads, and compares each result with the {@link KeyedHistory}.
@@ -41,6 +42,8 @@ final class TableReader {
     private boolean complete;
     // Only the first stored batch, or the first after a gap, may start before the position.
     private boolean afterBatch;
+    // Whether a record is at or after the start position.
+    private Predicate<ReadRecord> sought = record -> true;
 
     TableReader(SimWorld sim, SimRandom random, KeyedHistory history) {
         this.sim = sim;
@@ -63,14 +66,22 @@ final class TableReader {
                 position = reader.offset();
                 history.checkHole(target, position);
                 read(reader);
+            } else if (Futures.cause(failure) instanceof StreamException.DataLost lost) {
+                checkFailure(lost);
             }
         }));
     }
 
     private StartPosition anyPositionOf(ReadRecord record) {
         return switch (random.below(3)) {
-            case 0 -> StartPosition.time(Instant.ofEpochMilli(record.timestamp()));
-            case 1 -> StartPosition.txid(record.txid());
+            case 0 -> {
+                sought = found -> found.timestamp() >= record.timestamp();
+                yield StartPosition.time(Instant.ofEpochMilli(record.timestamp()));
+            }
+            case 1 -> {
+                sought = found -> found.txid() >= record.txid();
+                yield StartPosition.txid(record.txid());
+            }
             default -> StartPosition.offset(record.offset());
         };
     }
@@ -79,7 +90,7 @@ final class TableReader {
         pauseNanosMax = 1_000_000;
     }
 
-    /** Returns whether the reader is at the end, or could not be opened. */
+    /** Returns whether the reader is at the end, could not be opened, or has ended with a permitted failure. */
     boolean isDone() {
         return position < 0 || position == history.end();
     }
@@ -95,6 +106,14 @@ final class TableReader {
             long pauseNanos = random.magnitude(pauseNanosMax / 100, pauseNanosMax);
             if (records != null) {
                 check(records);
+                if (records.endOfStream()) {
+                    reader.close();
+                    return;
+                }
+            } else if (history.isPermitted(Futures.cause(failure))) {
+                position = -1;
+                reader.close();
+                return;
             } else if (!read.isCancelled()) {
                 checkFailure(Futures.cause(failure));
                 pauseNanos = BACKOFF.toNanos();
@@ -108,7 +127,7 @@ final class TableReader {
                 failure instanceof StreamException.Unavailable
                         || failure instanceof StreamException.ReadStalled
                         || (failure instanceof StreamException.DataLost && history.wasDamaged()),
-                "C6",
+                history.lossRule,
                 "a reader has failed at offset %d: %s",
                 position,
                 failure);
@@ -154,6 +173,7 @@ final class TableReader {
 
     private void apply(ReadRecord record) {
         history.checkNext(position, record);
+        require(sought.test(record) || history.wasDamaged(), "C2", "a seek has ended too early, at %s", record);
         table.put(KeyedHistory.key(record), record);
         position = record.offset() + 1;
     }

@@ -284,7 +284,18 @@ public final class Archive implements AutoCloseable {
         String prefix = ArchiveFormat.copyPrefix(stream, copy);
         return list(prefix)
                 .thenCompose(items ->
-                        deleteAll(items.stream().map(ObjectStore.Item::key).toList(), wanted));
+                        deleteAll(items.stream().map(ObjectStore.Item::key).toList(), wanted))
+                // A wrong store lists nothing, and acknowledges every deletion.
+                .thenCompose(done -> list(prefix))
+                .thenCompose(rest -> checkIdentity().thenRun(() -> {
+                    if (!rest.isEmpty() && wanted.getAsBoolean()) {
+                        throw new ObjectStoreException(
+                                Kind.UNAVAILABLE,
+                                "the archive still has %s after its deletion; try again"
+                                        .formatted(rest.get(0).key()),
+                                null);
+                    }
+                }));
     }
 
     /** Deletes objects, indexes first, if this cluster owns the archive. Stops early, without a failure, once {@code wanted} is false. */

@@ -205,7 +205,7 @@ public final class ArchiveMutations {
         UnaryOperator<StreamMetadata> apply = current -> current.with(next -> next.changeArchive(change));
         return new MaintenanceMutation(
                 name,
-                current -> RestoreMutations.isHeld(current)
+                current -> ArchiveState.awaitsRestore(current)
                         || state(apply.apply(current)).equals(state(current)),
                 apply) {
             @Override

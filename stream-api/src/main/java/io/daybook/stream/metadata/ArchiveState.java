@@ -65,6 +65,11 @@ public final class ArchiveState {
         return copies;
     }
 
+    /** Returns whether a restore has yet to release a stream. It never releases one that was deleted while it was held. */
+    public static boolean awaitsRestore(StreamMetadata stream) {
+        return RestoreMutations.isHeld(stream) && stream.state() != StreamMetadata.LifeState.DELETING;
+    }
+
     /** Returns whether a stream may still have objects in the archive. */
     public static boolean mayHaveObjects(StreamMetadata stream) {
         return StreamFeature.ARCHIVE.isSetIn(stream)
