@@ -134,6 +134,9 @@ public interface MetadataCache {
         /** Returns whether a reader of the stream must accept holes. */
         boolean mayHaveHoles();
 
+        /** Returns whether the record at an offset is only in the archive. */
+        boolean isEvicted(long offset);
+
         /** Finds the current state of the same stream, whatever its name is by now. */
         CompletableFuture<View> latest();
     }

@@ -88,6 +88,9 @@ public interface Topics {
     /** Checks whether a topic is compacted if it gets a cleanup policy with {@code compact} from now on. */
     CompletableFuture<Boolean> permitsCompaction();
 
+    /** Checks whether topics can be archived. */
+    CompletableFuture<ArchiveSupport> archiveSupport();
+
     /** Creates a topic atomically. Fails with {@code AlreadyExists} if a stream has the name of a partition. */
     CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config);
 

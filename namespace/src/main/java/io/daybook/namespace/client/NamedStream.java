@@ -17,6 +17,7 @@ import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.MetadataRetry;
 import io.daybook.namespace.metadata.NameRelease;
 import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.summary.EvictedTimes;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.Gap;
@@ -85,7 +86,7 @@ record NamedStream(
         StreamId id,
         OptionalLong nameVersion,
         @Nullable StreamCache cache)
-        implements LogStream, MetadataCache.Prefetching {
+        implements LogStream, MetadataCache.Prefetching, EvictedTimes {
     private static final Duration RESUME_BACKOFF = Duration.ofSeconds(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
@@ -158,6 +159,23 @@ record NamedStream(
         Objects.requireNonNull(start, "start must not be null; use a position such as StartPosition.head()");
         Objects.requireNonNull(options, "options must not be null; use ReaderOptions.DEFAULT");
         return lifecycle.callOn(streamLoop(), result -> newReader(start, options), StreamReader::close);
+    }
+
+    @Override
+    public CompletableFuture<OptionalLong> estimateTimestamp(long offset) {
+        return lifecycle.callOn(
+                streamLoop(),
+                () -> queryTail(components.readers()::describe).thenApply(tail -> {
+                    SegmentInfo segment = ArchiveState.evictedAt(
+                            tail.metadata(), Math.max(offset, tail.metadata().head()));
+                    if (segment == null) {
+                        return OptionalLong.empty();
+                    }
+                    double share = (double) Math.max(0, offset - segment.startOffset())
+                            / (segment.endOffset() - segment.startOffset());
+                    return OptionalLong.of(segment.startTimestamp()
+                            + (long) (share * (segment.maxTimestamp() - segment.startTimestamp())));
+                }));
     }
 
     @Override

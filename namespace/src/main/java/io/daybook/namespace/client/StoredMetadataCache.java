@@ -19,6 +19,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
 import io.daybook.stream.metadata.NameWithdrawal;
@@ -145,6 +146,11 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         @Override
         public boolean mayHaveHoles() {
             return CompactionState.mayHaveHoles(snapshot.tail().metadata());
+        }
+
+        @Override
+        public boolean isEvicted(long offset) {
+            return ArchiveState.evictedAt(snapshot.tail().metadata(), offset) != null;
         }
 
         @Override

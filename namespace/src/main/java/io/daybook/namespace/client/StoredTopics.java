@@ -1,6 +1,7 @@
 package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Async;
+import io.daybook.namespace.ArchiveSupport;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
@@ -51,6 +52,11 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     @Override
     public CompletableFuture<Boolean> permitsCompaction() {
         return lifecycle.call(() -> components.topics().permitsCompaction());
+    }
+
+    @Override
+    public CompletableFuture<ArchiveSupport> archiveSupport() {
+        return lifecycle.call(() -> components.topics().archiveSupport());
     }
 
     @Override

@@ -15,12 +15,15 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.TxidRange;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.ContestedName;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /** Finds the first and the last txid of a stream, and checks exact txid positions against them. */
 final class TxidQuery {
@@ -42,7 +45,7 @@ final class TxidQuery {
     private record Ends(Tail tail, TxidRange txids) {}
 
     Promise<TxidRange> range() {
-        return ends().thenApply(Ends::txids);
+        return ends(this::first).thenApply(Ends::txids);
     }
 
     /**
@@ -50,7 +53,7 @@ final class TxidQuery {
      * OffsetTruncated if a truncated record may have had that txid or a larger one.
      */
     Promise<Void> requireExact(long txid, boolean allowsTruncated) {
-        return ends().thenAccept(ends -> {
+        return ends(tail -> firstOrBound(tail, txid)).thenAccept(ends -> {
             StreamMetadata metadata = ends.tail().metadata();
             long last = ends.txids().last().orElse(0);
             if (txid - 1 > last) {
@@ -71,10 +74,11 @@ final class TxidQuery {
         });
     }
 
-    private Promise<Ends> ends() {
+    private Promise<Ends> ends(Function<Tail, Promise<OptionalLong>> findFirst) {
         return Async.on(loop, this::tailWithTxid)
-                .thenCompose(tail ->
-                        first(tail).thenApply(first -> new Ends(tail, new TxidRange(first, tail.lastTxid()))));
+                .thenCompose(tail -> findFirst
+                        .apply(tail)
+                        .thenApply(first -> new Ends(tail, new TxidRange(first, tail.lastTxid()))));
     }
 
     /** Waits until the bookies have confirmed what a writer of this process has acknowledged so far. */
@@ -92,6 +96,15 @@ final class TxidQuery {
                     }
                     return tail;
                 }));
+    }
+
+    /** Returns the first txid, or an upper bound of it that is below {@code txid}, so that a reader of newer records does not need the archive. */
+    private Promise<OptionalLong> firstOrBound(Tail tail, long txid) {
+        SegmentInfo oldest =
+                ArchiveState.evictedAt(tail.metadata(), tail.metadata().head());
+        return oldest != null && oldest.maxTxid() < txid
+                ? loop.completed(OptionalLong.of(oldest.maxTxid()))
+                : first(tail);
     }
 
     private Promise<OptionalLong> first(Tail tail) {
@@ -117,7 +130,7 @@ final class TxidQuery {
     private static StreamException unavailable(Tail tail) {
         return new StreamException.Unavailable(
                 Outcome.NOT_APPLIED,
-                "cannot find the txids of stream %s: the bookies do not return its records"
+                "cannot find the txids of stream %s: the bookies or the archive do not return its records"
                         .formatted(tail.metadata().name()),
                 null);
     }

@@ -9,6 +9,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.namespace.ArchiveSupport;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamOwner;
@@ -91,6 +92,18 @@ public final class NamespaceFeatures {
                                 : null,
                         loop)
                 .thenCompose(done -> archiveLocation());
+    }
+
+    Promise<ArchiveSupport> archiveSupport() {
+        return store.getLinearizable(layout.config(), loop).thenApply(node -> {
+            NamespacePolicy policy = policy(node);
+            if (policy.hasArchive()) {
+                return ArchiveSupport.AVAILABLE;
+            }
+            return policy.getFeaturesList().contains(StreamFeature.ARCHIVE.stored())
+                    ? ArchiveSupport.NO_ARCHIVE
+                    : ArchiveSupport.NOT_PERMITTED;
+        });
     }
 
     /** Permits features. This cannot be undone. */

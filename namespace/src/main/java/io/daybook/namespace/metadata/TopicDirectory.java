@@ -11,6 +11,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.ArchiveSupport;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
@@ -122,6 +123,12 @@ public final class TopicDirectory {
                 "read the features of the namespace",
                 Outcome.NOT_APPLIED,
                 () -> features.isEnabled(StreamFeature.COMPACTION));
+    }
+
+    /** See {@link Topics#archiveSupport}. */
+    public Promise<ArchiveSupport> archiveSupport() {
+        return MetadataRetry.run(
+                loop, "read the features of the namespace", Outcome.NOT_APPLIED, features::archiveSupport);
     }
 
     /** The features that the namespace permits. */

@@ -1,6 +1,7 @@
 package io.daybook.namespace.retention;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.Internal;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Async;
@@ -24,6 +25,7 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.StreamTrash;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.proto.TrashRecord;
@@ -31,6 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -86,6 +89,7 @@ public final class Janitor implements AutoCloseable {
     private final PeriodicTask urgentWork;
     private final LeaderElection election;
     private final RewriteWorker worker;
+    private final NamespaceArchiver namespaceArchiver;
     private final RestoreGuard restore;
 
     private final PeriodicTask audits;
@@ -171,6 +175,8 @@ public final class Janitor implements AutoCloseable {
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
 
         ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
+        this.namespaceArchiver = new NamespaceArchiver(
+                store, layout, Objects.requireNonNull(streams.archive()), interval, election::isLeader);
         this.worker = new RewriteWorker(
                 store, layout, streams, ledgers, config, name, maintenance.clock(), entropy, workerLoop);
     }
@@ -207,6 +213,16 @@ public final class Janitor implements AutoCloseable {
         urgentWork.start(Duration.ZERO);
     }
 
+    /**
+     * Also copies the namespace's defaults, access rules and group offsets to its archive, whenever this janitor is elected.
+     *
+     * @hidden
+     */
+    @Internal
+    public void archiveNamespace(GroupSource groups) {
+        namespaceArchiver.start(groups);
+    }
+
     /** Returns whether this janitor has won the election. May be called from any thread. */
     public boolean isActive() {
         return election.isLeader();
@@ -215,6 +231,7 @@ public final class Janitor implements AutoCloseable {
     /** Stops after the step in flight, and releases the leader node so that another janitor can take over. */
     @Override
     public void close() {
+        namespaceArchiver.close();
         worker.close();
         rounds.close();
         urgentWork.close();

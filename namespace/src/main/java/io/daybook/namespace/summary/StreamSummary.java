@@ -91,7 +91,7 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
 
     /**
      * Finds the timestamp of the oldest record that a consumer has not read and that still exists. The age of that record
-     * is the consumer's lag in time. This opens a reader, which costs more than a summary.
+     * is the consumer's lag in time. This opens a reader, which costs more than a summary. For a record that is only in the archive, a direct client estimates the timestamp from the metadata instead.
      *
      * @param stream the stream of the consumer
      * @param consumer a consumer from a summary of {@code stream}
@@ -102,11 +102,19 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
         if (consumer.records() <= consumer.truncated()) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
-        return Futures.own(stream.openReader(
-                        StartPosition.offsetIn(stream.id(), consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
+        long offset = consumer.offset() + consumer.truncated();
+        CompletableFuture<OptionalLong> estimate = stream instanceof EvictedTimes evicted
+                ? evicted.estimateTimestamp(offset)
+                : CompletableFuture.completedFuture(OptionalLong.empty());
+        return Futures.own(
+                estimate.thenCompose(millis -> millis.isPresent() ? estimate : readTimestamp(stream, offset)));
+    }
+
+    private static CompletableFuture<OptionalLong> readTimestamp(LogStream stream, long offset) {
+        return stream.openReader(StartPosition.offsetIn(stream.id(), offset), SKIPPING_GAPS)
                 .thenCompose(
                         reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
-                .thenApply(StreamSummary::firstTimestamp));
+                .thenApply(StreamSummary::firstTimestamp);
     }
 
     private static OptionalLong firstTimestamp(Records records) {

@@ -8,6 +8,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.retention.Janitor;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
 import io.daybook.stream.ArchivePolicy;
@@ -50,6 +51,7 @@ abstract class ArchiveFixture {
     final SimNode operator = world.sim.node("operator");
     final Loop loop = operator.loop("tool");
     final Namespace namespace;
+    Janitor janitor;
     LogStream stream;
     long tail;
 
@@ -65,7 +67,7 @@ abstract class ArchiveFixture {
                 new ArchiveSetup(operator.metaStore(), world.layout(), world.config.archive(), operator.entropy(), loop)
                         .init(LOCATION));
         stream = world.await(namespace.create("s", config));
-        world.janitor();
+        janitor = world.janitor();
     }
 
     /** Appends closed segments of three records, which have the keys 0, 1 and 2. */

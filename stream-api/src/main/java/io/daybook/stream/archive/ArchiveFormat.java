@@ -19,6 +19,7 @@ public final class ArchiveFormat {
     public static final String GENERATIONS = "generations/";
     public static final String STREAMS = "streams/";
     public static final String INDEX = "index";
+    public static final String NAMESPACE = "namespace";
 
     public static final int HEADER_BYTES = 8;
 

@@ -42,6 +42,17 @@ public final class ArchiveState {
                 .toList();
     }
 
+    /** Returns the evicted segment that has an offset, or null. */
+    public static @Nullable SegmentInfo evictedAt(StreamMetadata stream, long offset) {
+        if (!StreamFeature.ARCHIVE.isSetIn(stream)) {
+            return null;
+        }
+        return stream.segments().stream()
+                .filter(segment -> segment.evicted() && segment.startOffset() <= offset && offset < segment.endOffset())
+                .findFirst()
+                .orElse(null);
+    }
+
     /** Returns the offset up to which all retained segments have a copy. */
     public static long copiedOffset(StreamMetadata stream) {
         List<SegmentInfo> uncopied = uncopied(stream);

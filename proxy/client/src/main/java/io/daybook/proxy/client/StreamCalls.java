@@ -183,7 +183,13 @@ final class StreamCalls {
 
     /** Fails with Unsupported if the proxy is too old for {@code position}, which it would take for the head. */
     CompletableFuture<?> requireSupport(StartPosition position) {
-        return position.kind() == StartPosition.Kind.EXACT_TXID ? txids() : CompletableFuture.completedFuture(null);
+        if (position.kind() != StartPosition.Kind.EXACT_TXID) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // The first txid may need the archive, and every proxy that has that feature supports the position.
+        return lookUp(false)
+                .thenCompose(
+                        found -> found.getConfig().hasArchive() ? CompletableFuture.completedFuture(null) : txids());
     }
 
     /** Makes this client the leader of the stream, which was last seen at {@code epoch}. */

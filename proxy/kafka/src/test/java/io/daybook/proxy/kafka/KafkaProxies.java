@@ -27,8 +27,16 @@ public final class KafkaProxies implements AutoCloseable {
 
     private static @Nullable KafkaProxies shared;
 
-    private final NamespaceConfig namespace = SharedCluster.newNamespace();
+    private final NamespaceConfig namespace;
     private final List<ProxyProcess> proxies = new ArrayList<>();
+
+    public KafkaProxies() {
+        this(SharedCluster.newNamespace());
+    }
+
+    public KafkaProxies(NamespaceConfig namespace) {
+        this.namespace = namespace;
+    }
 
     /** Returns one proxy that all tests of this JVM share. It is never closed. */
     public static synchronized KafkaProxies shared() {

@@ -7,6 +7,7 @@ import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
@@ -64,6 +65,9 @@ final class Follower implements StreamReader {
     private long lastUsedNanos;
     // The end of the last stored batch that was delivered, or -1.
     private long batchEnd = -1;
+    // The records before this offset are known to be only in the archive.
+    private long localOffset;
+    private boolean describing;
 
     private TailShard.@Nullable FollowedStream joined;
     private Runnable stopPrefetching = () -> {};
@@ -360,12 +364,31 @@ final class Follower implements StreamReader {
             if (records == null) {
                 fail(read, failure);
             } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                yieldIfEvicted();
                 serve(read, false);
             } else {
                 undelivered = records.equals(Records.NONE) ? null : records;
                 deliver(read, records, reader.offset());
             }
         });
+    }
+
+    /** Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other reads. The download continues without the reader. */
+    private void yieldIfEvicted() {
+        if (closeReason != null || readerMemory.budget().waiting() == 0) {
+            return;
+        }
+        if (offset < localOffset) {
+            closeReader();
+        } else if (!describing) {
+            describing = true;
+            // After a failure, the next wait repeats the lookup.
+            Futures.whenDone(stream.describe(), loop, (info, failure) -> {
+                describing = false;
+                ArchiveStatus archive = info == null ? null : info.archive();
+                localOffset = archive == null ? 0 : archive.localOffset();
+            });
+        }
     }
 
     /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */

@@ -208,6 +208,7 @@ public final class ProxyProcess implements AutoCloseable {
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start(config.rewrite());
+        janitor.archiveNamespace(groups);
         NamespaceMetrics namespaceMetrics = new NamespaceMetrics(
                 namespace, groups, published.namespace(), config.scan(), janitor::isActive, lagLoop);
         closers.push(namespaceMetrics::close);

@@ -2,6 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
@@ -35,6 +36,7 @@ final class PageReader {
     /** How long to wait for records that are known to exist. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
+    private static final Duration ARCHIVE_WAIT_STEP = Duration.ofSeconds(1);
     private static final Duration MIN_OFFSET_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
@@ -175,9 +177,7 @@ final class PageReader {
                 .thenCompose(reserved -> view.openReader(query.from(), query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
-                    return new PageBuilder(reader, view.tail())
-                            .read(bytesMax)
-                            .whenComplete((page, failure) -> reader.close());
+                    return new PageBuilder(reader, view).read(bytesMax).whenComplete((page, failure) -> reader.close());
                 })
                 .whenComplete((page, failure) -> readerMemory.release());
     }
@@ -214,15 +214,17 @@ final class PageReader {
     /** Collects records up to the tail as it was when the request arrived. */
     private final class PageBuilder {
         private final StreamReader reader;
+        private final View view;
         private final long tail;
         private final List<ReadRecord> records = new ArrayList<>();
         private final List<StoredBatch> batches = new ArrayList<>();
         private final List<Gap> gaps = new ArrayList<>();
         private long next;
 
-        PageBuilder(StreamReader reader, long tail) {
+        PageBuilder(StreamReader reader, View view) {
             this.reader = reader;
-            this.tail = tail;
+            this.view = view;
+            this.tail = view.tail();
             this.next = reader.offset();
         }
 
@@ -251,7 +253,10 @@ final class PageReader {
                 return CompletableFuture.completedFuture(page(false));
             }
             long step = memory.readSize(Math.min(bytes, ServiceLimits.LIVE_PAGE_BYTES_MAX));
-            return reader.next(limit, step, READ_TIMEOUT).thenCompose(chunk -> {
+            CompletableFuture<Records> read = view.isEvicted(next)
+                    ? readEvicted(limit, step, Deadline.after(loop.clock(), READ_TIMEOUT))
+                    : reader.next(limit, step, READ_TIMEOUT);
+            return read.thenCompose(chunk -> {
                 Reservation reservation = memory.reservation();
                 if (isEmpty()) {
                     return reserve(reservation, memory.bytes(chunk)).thenCompose(reserved -> add(chunk, limit, bytes));
@@ -259,6 +264,22 @@ final class PageReader {
                 return reservation.tryResizeIfPlentiful(reservation.bytes() + memory.bytes(chunk))
                         ? add(chunk, limit, bytes)
                         : CompletableFuture.completedFuture(page(false));
+            });
+        }
+
+        /** Stops waiting for the archive early if the page has records, or if other reads need the memory. The download continues, and serves the next request. */
+        private CompletableFuture<Records> readEvicted(int limit, long bytes, Deadline deadline) {
+            return reader.next(limit, bytes, ARCHIVE_WAIT_STEP).thenCompose(chunk -> {
+                if (!chunk.equals(Records.NONE) || !isEmpty()) {
+                    return CompletableFuture.completedFuture(chunk);
+                }
+                if (deadline.expired(loop.clock()) || readerMemory.budget().waiting() > 0) {
+                    throw new StreamException.ReadStalled(
+                            "offset %d of stream %s is in the archive, which has not returned it in time; try again"
+                                    .formatted(next, stream.name()),
+                            null);
+                }
+                return readEvicted(limit, bytes, deadline);
             });
         }
 

@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.namespace.ArchiveSupport;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
@@ -43,6 +44,11 @@ public final class TopicOperations {
     /** See {@link Topics#permitsCompaction}. */
     public CompletableFuture<Boolean> permitsCompaction(Caller caller) {
         return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> topics().permitsCompaction());
+    }
+
+    /** See {@link Topics#archiveSupport}. */
+    public CompletableFuture<ArchiveSupport> archiveSupport(Caller caller) {
+        return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> topics().archiveSupport());
     }
 
     private CompletableFuture<TopicConfig> defaults() {

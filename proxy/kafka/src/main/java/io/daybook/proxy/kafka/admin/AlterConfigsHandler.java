@@ -93,7 +93,7 @@ final class AlterConfigsHandler implements ApiHandler {
 
     private CompletableFuture<List<AlterConfigsResourceResponse>> alterAll(
             Caller caller, Collection<AlterConfigsResource> resources, boolean deleteOthers, boolean validateOnly) {
-        CompletableFuture<TopicConfig> defaults = topics.defaults(caller);
+        CompletableFuture<TopicDefaults> defaults = TopicDefaults.read(topics, caller);
         CompletableFuture<Boolean> compaction = topics.permitsCompaction(caller);
         return RequestItems.serveDistinct(
                 resources,
@@ -147,11 +147,12 @@ final class AlterConfigsHandler implements ApiHandler {
             AlterConfigsResource resource,
             boolean deleteOthers,
             TopicConfig first,
-            TopicConfig defaults,
+            TopicDefaults defaults,
             boolean compactionPermitted) {
         UnaryOperator<TopicConfig> change = current ->
                 apply(resource, deleteOthers ? resetOthers(resource, first, current, defaults) : current, defaults);
         TopicConfig nextFirst = change.apply(first);
+        TieredStorage.check(first, nextFirst, defaults.archive());
         if (compactionPermitted) {
             TopicSettingTable.checkCompaction(first, nextFirst);
         }
@@ -172,14 +173,14 @@ final class AlterConfigsHandler implements ApiHandler {
         };
     }
 
-    private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
+    private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicDefaults defaults) {
         TopicConfig next = current;
         for (AlterableConfig change : TopicSettingTable.ordered(resource.configs(), AlterableConfig::name)) {
             // As in Kafka, deleting a config that is not set succeeds, even if its name is unknown.
             if (change.configOperation() == OpType.DELETE.id() && !TopicSettingTable.contains(change.name())) {
                 continue;
             }
-            TopicSetting setting = TopicSettingTable.named(change.name());
+            TopicSetting setting = TopicSettingTable.named(change.name(), defaults.archive());
             next = switch (OpType.forId(change.configOperation())) {
                 case SET -> setting.set(next, change.value());
                 case DELETE -> delete(setting, next, defaults);
@@ -190,24 +191,25 @@ final class AlterConfigsHandler implements ApiHandler {
         return next;
     }
 
-    private static TopicConfig delete(TopicSetting setting, TopicConfig current, TopicConfig defaults) {
+    private static TopicConfig delete(TopicSetting setting, TopicConfig current, TopicDefaults defaults) {
         if (setting.name().equals(Topic.TIMESTAMP_TYPE) && !current.stream().eventTimes()) {
             throw new StreamException.Invalid(
                     "cannot delete %s of a topic that was created with LogAppendTime; create a new topic"
                             .formatted(setting.name()));
         }
-        return setting.reset(current, defaults);
+        return setting.reset(current, defaults.config());
     }
 
     /** Resets the configs of a partition that a request does not name. {@code first} is the config of partition 0. */
     private static TopicConfig resetOthers(
-            AlterConfigsResource resource, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
+            AlterConfigsResource resource, TopicConfig first, TopicConfig partition, TopicDefaults defaults) {
         TopicConfig next = partition;
-        for (TopicSetting setting : TopicSettingTable.all()) {
+        for (TopicSetting setting : TopicSettingTable.all(defaults.archive())) {
             if (resource.configs().stream().noneMatch(named -> named.name().equals(setting.name()))
-                    && !isNativeCompaction(setting, first, partition)) {
+                    && !isNativeCompaction(setting, first, partition)
+                    && !isNativeArchiving(setting, first, partition)) {
                 checkKeepsRecords(setting, first, partition, defaults);
-                next = setting.reset(next, defaults);
+                next = setting.reset(next, defaults.config());
             }
         }
         return next;
@@ -223,6 +225,10 @@ final class AlterConfigsHandler implements ApiHandler {
                 && !isSetByKafkaClient(setting, first, partition);
     }
 
+    private static boolean isNativeArchiving(TopicSetting setting, TopicConfig first, TopicConfig partition) {
+        return TieredStorage.SETTINGS.contains(setting) && !isSetByKafkaClient(setting, first, partition);
+    }
+
     private static boolean isSetByKafkaClient(TopicSetting setting, TopicConfig first, TopicConfig partition) {
         return setting.declared(first).isPresent()
                 && setting.getter().apply(partition).equals(setting.getter().apply(first));
@@ -230,13 +236,13 @@ final class AlterConfigsHandler implements ApiHandler {
 
     /** A client that omits a retention may not know of one that comes from a native client or from earlier defaults. */
     private static void checkKeepsRecords(
-            TopicSetting setting, TopicConfig first, TopicConfig partition, TopicConfig defaults) {
+            TopicSetting setting, TopicConfig first, TopicConfig partition, TopicDefaults defaults) {
         Object current = setting.getter().apply(partition);
         if (!isSetByKafkaClient(setting, first, partition)
-                && TopicSettingTable.lowersRetention(setting, partition, defaults)) {
+                && TopicSettingTable.lowersRetention(setting, partition, defaults.config())) {
             throw new StreamException.Invalid(
                     "omitting %s would lower it from %s to the default of %s, and delete records; name it in the request"
-                            .formatted(setting.name(), current, setting.value(defaults)));
+                            .formatted(setting.name(), current, setting.value(defaults.config())));
         }
     }
 

@@ -51,7 +51,7 @@ final class CreateTopicsHandler implements ApiHandler {
     public CompletableFuture<CreateTopicsResponse> handle(KafkaRequest request) {
         CreateTopicsRequestData data =
                 request.message(CreateTopicsRequest.class).data();
-        CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
+        CompletableFuture<TopicDefaults> defaults = TopicDefaults.read(topics, request.caller());
         // A count that is invalid by itself fails only its topic.
         long partitions = data.topics().stream()
                 .mapToLong(topic -> partitions(topic) > Topics.PARTITIONS_MAX ? 1 : Math.max(partitions(topic), 1))
@@ -136,16 +136,17 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     private CompletableFuture<CreatableTopicResult> create(
-            Caller caller, CreatableTopic topic, TopicConfig defaults, boolean validateOnly) {
+            Caller caller, CreatableTopic topic, TopicDefaults defaults, boolean validateOnly) {
         checkReplicas(topic);
         int partitions = partitions(topic);
         TopicConfig config = config(topic, defaults);
+        TieredStorage.check(defaults.config(), config, defaults.archive());
         CompletableFuture<Boolean> compacted = config.cleanup().compacts()
                 ? topics.permitsCompaction(caller)
                 : CompletableFuture.completedFuture(false);
         return compacted.thenCompose(applies -> {
             if (applies) {
-                TopicSettingTable.checkCompaction(defaults, config);
+                TopicSettingTable.checkCompaction(defaults.config(), config);
             }
             return createChecked(caller, topic, partitions, config, defaults, validateOnly);
         });
@@ -156,7 +157,7 @@ final class CreateTopicsHandler implements ApiHandler {
             CreatableTopic topic,
             int partitions,
             TopicConfig config,
-            TopicConfig defaults,
+            TopicDefaults defaults,
             boolean validateOnly) {
         return validateOnly
                 ? topics.validateCreate(caller, topic.name(), partitions)
@@ -172,27 +173,29 @@ final class CreateTopicsHandler implements ApiHandler {
     }
 
     private static CreatableTopicResult result(
-            CreatableTopic topic, int partitions, TopicConfig config, TopicConfig defaults) {
+            CreatableTopic topic, int partitions, TopicConfig config, TopicDefaults defaults) {
         CreatableTopicResult result = new CreatableTopicResult()
                 .setName(topic.name())
                 .setErrorMessage(null)
                 .setNumPartitions(partitions)
                 .setReplicationFactor((short) config.replicationFactor());
-        for (TopicSetting setting : TopicSettingTable.all()) {
+        for (TopicSetting setting : TopicSettingTable.all(defaults.archive())) {
             result.configs()
                     .add(new CreatableTopicConfigs()
                             .setName(setting.name())
                             .setValue(setting.value(config))
-                            .setConfigSource(setting.source(config, defaults).id()));
+                            .setConfigSource(
+                                    setting.source(config, defaults.config()).id()));
         }
         return result;
     }
 
-    private TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
-        TopicConfig config = defaults.withReplicationFactor(replicationFactor(topic));
+    private TopicConfig config(CreatableTopic topic, TopicDefaults defaults) {
+        TopicConfig config = defaults.config().withReplicationFactor(replicationFactor(topic));
         try {
             for (CreatableTopicConfig each : TopicSettingTable.ordered(topic.configs(), CreatableTopicConfig::name)) {
-                config = TopicSettingTable.named(each.name()).set(config, each.value());
+                config =
+                        TopicSettingTable.named(each.name(), defaults.archive()).set(config, each.value());
             }
         } catch (StreamException.Invalid invalid) {
             throw new InvalidConfigurationException(invalid.getMessage());

@@ -40,7 +40,7 @@ final class DescribeConfigsHandler implements ApiHandler {
     public CompletableFuture<DescribeConfigsResponse> handle(KafkaRequest request) {
         DescribeConfigsRequestData data =
                 request.message(DescribeConfigsRequest.class).data();
-        CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
+        CompletableFuture<TopicDefaults> defaults = TopicDefaults.read(topics, request.caller());
         return RequestItems.serve(
                         merged(data.resources()),
                         resource -> describe(request.caller(), resource, defaults, data.includeSynonyms())
@@ -76,13 +76,13 @@ final class DescribeConfigsHandler implements ApiHandler {
     private CompletableFuture<List<DescribeConfigsResourceResult>> describe(
             Caller caller,
             DescribeConfigsResource resource,
-            CompletableFuture<TopicConfig> defaults,
+            CompletableFuture<TopicDefaults> defaults,
             boolean synonyms) {
         ConfigResource.Type type = ConfigResource.Type.forId(resource.resourceType());
         Predicate<String> requested =
                 name -> requestsAll(resource) || resource.configurationKeys().contains(name);
         if (type == ConfigResource.Type.BROKER && broker.isSelf(resource.resourceName())) {
-            return defaults.thenApply(config -> broker.describe(config, synonyms).stream()
+            return defaults.thenApply(fallback -> broker.describe(fallback.config(), synonyms).stream()
                     .filter(entry -> requested.test(entry.name()))
                     .toList());
         }
@@ -96,9 +96,9 @@ final class DescribeConfigsHandler implements ApiHandler {
         return topics.describe(caller, resource.resourceName())
                 .thenCombine(
                         defaults,
-                        (topic, fallback) -> TopicSettingTable.all().stream()
+                        (topic, fallback) -> TopicSettingTable.all(fallback.archive()).stream()
                                 .filter(setting -> requested.test(setting.name()))
-                                .map(setting -> entry(setting, topic.config(), fallback, synonyms))
+                                .map(setting -> entry(setting, topic.config(), fallback.config(), synonyms))
                                 .toList());
     }
 

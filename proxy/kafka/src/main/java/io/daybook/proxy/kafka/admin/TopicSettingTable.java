@@ -9,6 +9,7 @@ import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
+import io.daybook.namespace.ArchiveSupport;
 import io.daybook.namespace.TopicCompaction;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicConfig.Cleanup;
@@ -89,6 +90,9 @@ final class TopicSettingTable {
             return topic;
         }));
 
+        TieredStorage.SETTINGS.forEach(TopicSettingTable::add);
+        TieredStorage.UNSUPPORTED.forEach(name -> ignored(name, BOOLEAN, false));
+
         // The following configs are only stored.
         ignored("compression.gzip.level", INT, -1);
         ignored("compression.lz4.level", INT, 9);
@@ -111,12 +115,7 @@ final class TopicSettingTable {
                 "3.0-IV1",
                 Pattern.compile("\\d+(\\.\\d+){1,3}(-IV\\d+)?").asMatchPredicate(),
                 "use a version of Kafka, such as 3.0-IV1");
-        // There is no tiered storage; -2 means that the limits of the topic apply.
-        ignored("remote.storage.enable", BOOLEAN, false);
-        ignored("remote.log.copy.disable", BOOLEAN, false);
-        ignored("remote.log.delete.on.disable", BOOLEAN, false);
-        ignored("local.retention.ms", LONG, -2);
-        ignored("local.retention.bytes", LONG, -2);
+
         // A partition has no files of its own. These are Kafka's defaults, which tools can copy to a Kafka topic.
         ignored("segment.jitter.ms", LONG, 0);
         ignored("segment.index.bytes", INT, 10 << 20);
@@ -132,12 +131,23 @@ final class TopicSettingTable {
         return SETTINGS.values();
     }
 
+    /** Returns all settings as they behave in a namespace with the given support. */
+    static List<TopicSetting> all(ArchiveSupport archive) {
+        return all().stream()
+                .map(setting -> TieredStorage.adapt(setting, archive))
+                .toList();
+    }
+
     static boolean contains(String name) {
         return SETTINGS.containsKey(name);
     }
 
     /** Returns a setting. Throws Invalid if Kafka has no topic config with this name. */
-    static TopicSetting named(String name) {
+    static TopicSetting named(String name, ArchiveSupport archive) {
+        return TieredStorage.adapt(named(name), archive);
+    }
+
+    private static TopicSetting named(String name) {
         TopicSetting setting = SETTINGS.get(name);
         if (setting == null) {
             throw new StreamException.Invalid(

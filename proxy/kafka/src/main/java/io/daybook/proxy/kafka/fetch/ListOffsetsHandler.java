@@ -8,6 +8,7 @@ import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.fetch.TimestampSearch.Found;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.Action;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
@@ -31,6 +32,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 /** Serves ListOffsets, which finds the earliest offset of a partition, its latest offset, or the offset of a time. */
 final class ListOffsetsHandler implements ApiHandler {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(25);
+    private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(5);
     /** Long enough for the bookies to report the end of an open segment. */
     private static final Duration OUTAGE_TIMEOUT = Duration.ofMillis(1_500);
     /** Thousands of simultaneous lookups would be so slow that each is repeated in the metadata store. */
@@ -109,27 +111,55 @@ final class ListOffsetsHandler implements ApiHandler {
         if (lastStart.expired(components.loop().clock())) {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
-        if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP
-                || timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
-            return limitDuringOutage(watermarks.orLastKnown(stream, streams.describe(stream), false, info -> info))
-                    .thenApply(info -> Found.withoutTime(info.head()));
-        }
+
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             CompletableFuture<Long> end = latest.find(stream).thenApply(LatestOffsets.Latest::offset);
             return limitDuringOutage(watermarks.orLastKnown(stream, end, true, StreamInfo::tail))
                     .thenApply(Found::withoutTime);
         }
         if (timestamp < 0 && timestamp != ListOffsetsRequest.MAX_TIMESTAMP) {
-            // The remaining special timestamps concern tiered storage.
-            return CompletableFuture.completedFuture(Found.NOTHING);
+            return limitDuringOutage(watermarks.orLastKnown(stream, streams.describe(stream), false, info -> info))
+                    .thenApply(info -> Found.withoutTime(boundary(info, timestamp)));
         }
         // Finding the latest offset also makes all acknowledged records visible to the search.
         return limitDuringOutage(latest.find(stream).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
             return timestamp == ListOffsetsRequest.MAX_TIMESTAMP
-                    ? search.largest(lastStart)
-                    : search.firstFrom(timestamp);
+                    ? limitIfEvicted(stream, START_TIMEOUT, search.largest(lastStart))
+                    : limitIfEvicted(stream, ARCHIVE_TIMEOUT, search.firstFrom(timestamp));
         }));
+    }
+
+    /** Returns the head, or one of the offsets of tiered storage. */
+    private static long boundary(StreamInfo info, long timestamp) {
+        ArchiveStatus archive = info.archive();
+        if (timestamp == ListOffsetsRequest.EARLIEST_TIMESTAMP) {
+            return info.head();
+        }
+        if (timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+            return archive == null ? info.head() : archive.localOffset();
+        }
+        if (timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP) {
+            return archive != null && archive.copiedOffset() > info.head()
+                    ? archive.copiedOffset() - 1
+                    : Found.NOTHING.offset();
+        }
+        return archive != null && info.config().archive().enabled() ? archive.copiedOffset() : Found.NOTHING.offset();
+    }
+
+    /** Fails a search that may be waiting for the archive, so that the other partitions get their response. Its downloads continue, and serve the client's retry. */
+    private CompletableFuture<Found> limitIfEvicted(
+            LogStream stream, Duration timeout, CompletableFuture<Found> search) {
+        return Async.withTimeout(components.loop(), timeout, "finding an offset", search)
+                .recoverWith(
+                        TimeoutException.class,
+                        slow -> streams.describe(stream).thenCompose(info -> {
+                            ArchiveStatus archive = info.archive();
+                            return search.isDone() || archive == null || archive.evictedBytes() == 0
+                                    ? search
+                                    : CompletableFuture.failedFuture(
+                                            new KafkaStorageException("the archive has not responded in time"));
+                        }));
     }
 
     /** Fails a lookup that is slow during a metadata outage, because the fetches of its connection wait behind it. */

@@ -6,6 +6,7 @@ import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -50,6 +51,8 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private static final long LOCATE_BACKOFF_MILLIS = 100;
     // A turn in which no record has arrived for this long is given up, so that it cannot block the other partitions.
     private static final long STUCK_TURN_NANOS = 5_000_000_000L;
+    // An outage of the archive can affect many partitions, each of which would take a whole turn.
+    private static final long STUCK_ARCHIVE_TURN_NANOS = 500_000_000;
 
     // How long a failure is repeated before the partition is read again. Consumers retry without a backoff.
     private static final long RETRY_BACKOFF_NANOS = 500_000_000;
@@ -89,6 +92,8 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private int wantedBytes;
     private long head = -1;
     private long tail = -1;
+    // The records before this offset were only in the archive when the position was located.
+    private long localOffset;
     // The end of the records that existed when the current fetch arrived, or -1 until that is confirmed.
     private long existingEnd = -1;
     private boolean promptFetch;
@@ -151,6 +156,8 @@ final class PartitionReader implements CatchUpTurns.Holder {
         whenDone(components.watermarks().orLastKnown(stream, watermark.describe(), false, known -> known), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
+            ArchiveStatus archive = info.archive();
+            localOffset = archive == null ? 0 : archive.localOffset();
             if (buffer.position() < head) {
                 fail(new OffsetOutOfRangeException("the offset is before the head"));
             } else if (buffer.end() <= info.tail()) {
@@ -230,7 +237,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         }
         refreshOffsets();
         boolean catchingUp = isCatchingUp(current);
-        if ((buffer.isEmpty() && !catchingUp) || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS))) {
+        if ((buffer.isEmpty() && !catchingUp) || isStuck(current)) {
             turns.leave(this);
         }
         if (current.reading) {
@@ -242,6 +249,11 @@ final class PartitionReader implements CatchUpTurns.Holder {
         } else if (!current.ended && !isFull() && (!catchingUp || turns.take(this))) {
             read(current);
         }
+    }
+
+    private boolean isStuck(Source current) {
+        return current.reading
+                && turns.lastsLonger(this, buffer.end() < localOffset ? STUCK_ARCHIVE_TURN_NANOS : STUCK_TURN_NANOS);
     }
 
     private boolean isCatchingUp(Source current) {
@@ -266,7 +278,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         if (current == null || !turns.isHolder(this) || !turns.hasWaiters()) {
             return;
         }
-        if (!isCatchingUp(current) || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS))) {
+        if (!isCatchingUp(current) || isStuck(current)) {
             turns.leave(this);
         } else if (!current.reading && isFull()) {
             endTurn(current);

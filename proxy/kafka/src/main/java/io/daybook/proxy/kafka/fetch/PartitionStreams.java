@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
@@ -111,6 +112,10 @@ final class PartitionStreams {
         }
         if (!(failure instanceof StreamException known)) {
             return Errors.UNKNOWN_SERVER_ERROR;
+        }
+        if (known instanceof StreamException.Unsupported && known.getCause() instanceof ObjectStoreException) {
+            // The records are intact, but this proxy lacks the module for the archive's store.
+            return Errors.KAFKA_STORAGE_ERROR;
         }
         return switch (known.code()) {
             case NOT_FOUND, DELETED, INVALID -> Errors.UNKNOWN_TOPIC_OR_PARTITION;

@@ -92,7 +92,7 @@ public final class GroupClients implements AutoCloseable {
     }
 
     /** Polls until at least {@code count} records have arrived, and returns their values. */
-    static List<String> read(KafkaConsumer<String, String> consumer, int count) {
+    public static List<String> read(KafkaConsumer<String, String> consumer, int count) {
         List<String> values = new ArrayList<>();
         eventually().until(() -> {
             consumer.poll(Duration.ofMillis(10)).forEach(record -> values.add(record.value()));

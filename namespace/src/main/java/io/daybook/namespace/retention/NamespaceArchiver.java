@@ -1,0 +1,151 @@
+package io.daybook.namespace.retention;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.summary.GroupSource;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.proto.AccessRecord;
+import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
+import io.daybook.stream.metadata.proto.ArchiveNamespace;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the archive's {@code namespace} object current. A newly elected janitor reads the object once, so that a failover causes no extra write.
+ *
+ * <p>Thread safety: confined to the archive's loop, except {@link #start} and {@link #close}.
+ */
+final class NamespaceArchiver {
+    private static final Logger LOG = LoggerFactory.getLogger(NamespaceArchiver.class);
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final Archive archive;
+    private final BooleanSupplier elected;
+    private final Loop loop;
+    private final PeriodicTask rounds;
+    private volatile GroupSource groups = GroupSource.NONE;
+
+    /** The object in the archive, or null if it is unknown. */
+    private @Nullable ArchiveNamespace stored;
+
+    NamespaceArchiver(
+            MetaStore store, NamespaceLayout layout, Archive archive, Duration interval, BooleanSupplier elected) {
+        this.store = store;
+        this.layout = layout;
+        this.archive = archive;
+        this.elected = elected;
+        this.loop = archive.loop();
+        this.rounds = new PeriodicTask(loop, "archiving the settings of " + layout.root(), interval, this::runRound);
+    }
+
+    void start(GroupSource source) {
+        groups = source;
+        rounds.start(Duration.ZERO);
+    }
+
+    void close() {
+        rounds.close();
+    }
+
+    private Promise<Void> runRound() {
+        if (!elected.getAsBoolean()) {
+            stored = null;
+            return loop.completed(null);
+        }
+        return new NamespaceFeatures(store, layout, loop)
+                .policy()
+                .thenCompose(policy -> policy.hasArchive()
+                                && !policy.getArchive().getReadOnly()
+                        ? new RestoreGuard(store)
+                                .unlessRestoring(() -> readStored().thenCompose(before -> update(before, policy)), loop)
+                        : loop.completed(null));
+    }
+
+    private Promise<ArchiveNamespace> readStored() {
+        return stored != null
+                ? loop.completed(stored)
+                : archive.read(ArchiveFormat.NAMESPACE, ArchiveNamespace.parser())
+                        .recover(StreamException.class, failure -> {
+                            if (!Archive.isDamage(failure)) {
+                                throw failure;
+                            }
+                            LOG.debug("writing a new namespace object: {}", failure.getMessage());
+                            return ArchiveNamespace.getDefaultInstance();
+                        });
+    }
+
+    private Promise<Void> update(ArchiveNamespace before, NamespacePolicy policy) {
+        stored = before;
+        // A time far in the future comes from a wrong clock, and delays nothing.
+        if (before.getWrittenMs() != 0
+                && Math.abs(loop.clock().millis() - before.getWrittenMs()) < ArchivePlan.INFO_INTERVAL.toMillis()) {
+            return loop.completed(null);
+        }
+        return readAccess()
+                .thenCombine(readOffsets(before), (access, offsets) -> {
+                    ArchiveNamespace.Builder next = ArchiveNamespace.newBuilder()
+                            .setWrittenMs(before.getWrittenMs())
+                            .addAllRules(access.getRulesList())
+                            .addAllRevocations(access.getRevocationsList())
+                            .addAllOffsets(offsets);
+                    return (policy.hasDefaults() ? next.setDefaults(policy.getDefaults()) : next).build();
+                })
+                .thenCompose(next -> next.equals(before)
+                        ? loop.completed(null)
+                        : write(next.toBuilder()
+                                .setWrittenMs(loop.clock().millis())
+                                .build()));
+    }
+
+    private Promise<Void> write(ArchiveNamespace next) {
+        return archive.checkOwnership().thenCompose(owned -> {
+            // A write that fails may still have been applied.
+            stored = null;
+            return elected.getAsBoolean()
+                    ? archive.write(ArchiveFormat.NAMESPACE, next).thenRun(() -> stored = next)
+                    : loop.completed(null);
+        });
+    }
+
+    private Promise<AccessRecord> readAccess() {
+        return store.get(layout.access(), loop).thenApply(node -> {
+            try {
+                return node == null ? AccessRecord.getDefaultInstance() : AccessRecord.parseFrom(node.data());
+            } catch (InvalidProtocolBufferException malformed) {
+                throw new StreamException.Corrupt("cannot parse the access rules in " + layout.access(), malformed);
+            }
+        });
+    }
+
+    /** A proxy without a Kafka port cannot read the groups, and keeps the offsets that another process has written. */
+    private Promise<List<ArchiveGroupOffset>> readOffsets(ArchiveNamespace before) {
+        if (groups == GroupSource.NONE) {
+            return loop.completed(before.getOffsetsList());
+        }
+        return loop.<ConsumerGroups>adopt(groups.read())
+                .thenApply(read -> read.offsets().stream()
+                        .map(each -> ArchiveGroupOffset.newBuilder()
+                                .setGroup(each.group().name())
+                                .setTopic(each.topic())
+                                .setPartition(each.partition())
+                                .setStreamId(each.streamId().value())
+                                .setOffset(each.offset())
+                                .build())
+                        .toList());
+    }
+}
