@@ -1,0 +1,451 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.backup.reconcile.Findings;
+import io.daybook.backup.reconcile.LedgerOutcome;
+import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Rollback;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.sim.SimMetadata;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimObjectStore;
+import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.SimArchive;
+import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.Codec;
+import io.daybook.stream.CompactionPolicy;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Scripted losses of the metadata of a namespace with an archive. Each segment has one record, whose value is its offset. */
+class ArchiveRestoreTest {
+    private static final ArchivePolicy EVICTING = ArchivePolicy.ON.withKeepLocal(Duration.ZERO);
+    private static final Duration ROUND = Duration.ofSeconds(30);
+    private static final RestoreOptions PLAIN = RestoreOptions.immediate(false);
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world);
+    private final SimObjectStore store = cluster.archive().store();
+    private final RestoreTool tool = new RestoreTool(cluster);
+    private final SimNode application = cluster.newNode("application");
+    private final NamespaceLayout layout = NamespaceLayout.of(
+            cluster.namespaceConfig().streamRoot(), cluster.namespaceConfig().namespace());
+    private SimCluster.Client client = world.await(cluster.connect(application));
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recoversAnArchiveThatIsNewerThanTheBackup(boolean inPlace) {
+        create("s", ArchivePolicy.OFF, 2);
+        create("sealed", ArchivePolicy.OFF, 1);
+        StreamWriter open = world.await(client.namespace().openWriter("s"));
+        world.await(open.append(LogRecord.of("2")));
+        Runnable loss = backUp(inPlace);
+        world.await(open.close());
+        init(ArchiveSetup.Mode.KEEP);
+        append("s", 2);
+        create("newer", EVICTING, 2);
+        for (String name : List.of("s", "sealed")) {
+            setPolicy(name, EVICTING);
+        }
+        for (String name : List.of("newer", "sealed")) {
+            world.await(client.namespace().seal(name));
+        }
+        awaitEviction("s", 4);
+        world.await(client.namespace().truncate("s", StartPosition.offset(1)));
+        runUntil(() -> copies("s").size() == 4);
+        awaitEviction("newer", 2);
+        awaitEviction("sealed", 1);
+        String newer = StreamName.ofRestored(metadata("newer").id()).value();
+        List<SegmentInfo> before = metadata("s").segments();
+
+        loss.run();
+        assertThat(tool.reconcile(RestoreOptions.immediate(true)).count(LedgerOutcome.HELD))
+                .isZero();
+        release(PLAIN);
+
+        assertThat(metadata("s").segments()).isEqualTo(before);
+        assertThat(metadata("s").config().archive()).isEqualTo(EVICTING);
+        assertThat(List.of(newer, "sealed"))
+                .allMatch(name -> metadata(name).state() == StreamMetadata.LifeState.SEALED);
+        resume();
+        append("s", 1);
+        awaitEviction("s", 5);
+        assertThat(read("s")).containsExactly(1L, 2L, 3L, 4L, 5L);
+        assertThat(read(newer)).containsExactly(0L, 1L);
+        assertThat(read("sealed")).containsExactly(0L);
+    }
+
+    @Test
+    @Tag("soak")
+    void takesThePendingCopyAndOneThatWasMadeAgain() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 1);
+        runUntil(() -> metadata("s").segments().get(0).copy() != null);
+        store.delay(Duration.ofSeconds(2));
+        append("s", 2);
+        runUntil(() -> !metadata("s").stored().getArchive().getPendingCopy().isEmpty());
+        Runnable loss = backUp(false);
+        store.heal();
+        store.damage(key("s", 0, "0"), 20);
+        setPolicy("s", EVICTING);
+        awaitEviction("s", 2);
+        List<SegmentInfo> before = metadata("s").segments();
+
+        loss.run();
+        release(PLAIN);
+        resume();
+        runUntil(() -> metadata("s").garbage().isEmpty()
+                && ArchiveState.listedCopies(metadata("s")).size() == 3);
+
+        assertThat(metadata("s").segments()).isEqualTo(before);
+        assertThat(read("s")).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    @Tag("soak")
+    void prefersAReplacementInTheArchiveToTheCopiesThatItHasReplaced() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 3);
+        runUntil(() -> metadata("s").segments().get(2).copy() != null);
+        Map<String, byte[]> replaced = store.keys(ArchiveFormat.STREAMS).stream()
+                .filter(key -> !key.endsWith("info"))
+                .collect(Collectors.toMap(key -> key, store::read));
+        Runnable loss = backUp(false);
+        world.await(client.namespace().configure("s", config -> config.withCompaction(CompactionPolicy.ON)));
+        world.await(client.namespace().open("s").thenCompose(LogStream::requestCompaction));
+        runUntil(() -> metadata("s").segments().get(0).lineage().compacted());
+        world.await(client.namespace().seal("s"));
+        awaitEviction("s", 3);
+
+        loss.run();
+        replaced.forEach(store::write);
+        release(PLAIN);
+        resume();
+        runUntil(() -> copies("s").size() == metadata("s").segments().size());
+
+        assertThat(read("s")).containsExactly(2L);
+    }
+
+    @Test
+    @Tag("soak")
+    void evictsALedgerThatOneBookieHasKeptAndLeavesADeletedStreamOut() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.OFF, 0);
+        Runnable loss = backUp(false);
+        // The repair would give a ledger of the backup its other copies back.
+        append("s", 2);
+        create("deleted", EVICTING, 1);
+        world.await(client.namespace().seal("deleted"));
+        awaitEviction("deleted", 1);
+        long ledger = metadata("s").segments().get(0).ledger().value();
+        ClusterBookie late = cluster.bookie(
+                cluster.ledgers().get(ledger).lastFragment().bookies().get(0));
+        runUntil(() -> cluster.bookies().stream()
+                        .filter(bookie -> bookie.flushedEntries(ledger).length > 0)
+                        .count()
+                == 3);
+        late.node().kill();
+        setPolicy("s", EVICTING);
+        runUntil(() -> cluster.bookies().stream()
+                .allMatch(bookie -> bookie == late || bookie.flushedEntries(ledger).length == 0));
+        String deleted = key("deleted", 0, ArchiveFormat.INDEX);
+        world.await(client.namespace().delete("deleted"));
+        world.runFor(Duration.ofSeconds(1));
+        loss.run();
+        late.node().restart();
+        world.runFor(ROUND);
+
+        release(PLAIN);
+
+        assertThat(late.flushedEntries(ledger)).isNotEmpty();
+        assertThat(metadata("s").segments().get(0).evicted()).isTrue();
+
+        assertThat(read("s")).containsExactly(0L, 1L);
+        assertThat(store.contains(deleted)).isTrue();
+        assertThat(world.await(client.namespace().list(""))).containsExactly("s");
+    }
+
+    @Test
+    void holdsStreamsWhileTheStoreFailsOrLacksACopy() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 1);
+        create("deleted", EVICTING, 2);
+        runUntil(() -> metadata("deleted").segments().get(0).evicted());
+        Runnable loss = backUp(false);
+        String purged = ArchiveFormat.streamPrefix(metadata("deleted").id());
+        world.await(client.namespace().delete("deleted"));
+        append("s", 3);
+        awaitEviction("s", 3);
+        runUntil(() -> store.keys(purged).isEmpty());
+        String index = key("s", 1, ArchiveFormat.INDEX);
+        loss.run();
+
+        for (Consumer<Boolean> fault : List.<Consumer<Boolean>>of(store::unavailable, store::denied, store::wrong)) {
+            fault.accept(true);
+            Findings findings = tool.reconcile(accepting(false));
+            assertThat(held(findings)).containsExactlyInAnyOrder("", "s", "deleted");
+            assertThat(findings.count(LedgerOutcome.LOST)).isZero();
+            store.heal();
+        }
+        byte[] content = store.read(index);
+        store.remove(index);
+        assertThat(held(tool.reconcile(PLAIN))).containsExactly("s");
+        store.write(index, content);
+        release(PLAIN);
+
+        assertThat(read("s")).containsExactly(0L, 1L, 2L, 3L);
+    }
+
+    @Test
+    @Tag("soak")
+    void goesOnWithoutALostArchiveAndDeletesNoneOfItsCopies() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 2);
+        runUntil(() -> metadata("s").segments().get(0).evicted());
+        Runnable loss = backUp(false);
+        append("s", 2);
+        awaitEviction("s", 3);
+        loss.run();
+
+        store.unavailable(true);
+        release(accepting(true));
+        store.heal();
+
+        assertThat(metadata("s").head()).isZero();
+        assertThat(metadata("s").segments())
+                .extracting(SegmentInfo::state)
+                .containsExactly(
+                        SegmentInfo.State.CLOSED,
+                        SegmentInfo.State.CLOSED,
+                        SegmentInfo.State.LOST,
+                        SegmentInfo.State.CLOSED);
+        assertThat(metadata("s").stored().getArchive().getGarbageList()).isEmpty();
+        assertThat(tool.neededLedgers()).hasSize(1);
+    }
+
+    @Test
+    @Tag("soak")
+    void repairsAStreamThatIsNotHeldAndLacksItsCopies() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.OFF, 2);
+        SimMetadata.Backup files = world.metadata().backup();
+        setPolicy("s", EVICTING);
+        awaitEviction("s", 1);
+        lose(() -> world.metadata().restore(files));
+        world.runFor(ROUND);
+        SimNode editor = cluster.newNode("editor");
+        world.await(new RestoreReports(editor.metaStore(), cluster.layout())
+                .advanceRollback(Rollback.NONE, editor.loop("main")));
+
+        assertThat(tool.neededLedgers())
+                .extracting(LedgerOutcome::reason)
+                .containsExactly("the stream does not list the copy of segment 1 in the archive");
+        release(PLAIN);
+        resume();
+
+        assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    @Tag("soak")
+    void onlyReadsTheArchiveOnOtherBookiesUntilItIsTakenOver() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 2);
+        Runnable loss = backUp(false);
+        append("s", 1);
+        runUntil(() -> copies("s").size() == 3);
+        loss.run();
+        wipeBookies();
+        release(accepting(false));
+        tool.resumeCollection();
+
+        append("s", 1);
+        runUntil(() -> metadata("s").stored().getArchive().getFailure().contains("read-only"));
+        assertThat(read("s")).containsExactly(0L, 1L, 2L, 3L);
+
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        runUntil(() -> copies("s").size() == 4);
+    }
+
+    @Test
+    @Tag("soak")
+    void usesAnArchiveThatTheOperatorNamesDuringTheRestore() {
+        create("s", ArchivePolicy.OFF, 2);
+        Runnable loss = backUp(false);
+        init(ArchiveSetup.Mode.KEEP);
+        setPolicy("s", ArchivePolicy.ON);
+        runUntil(() -> copies("s").size() == 2);
+        loss.run();
+        wipeBookies();
+        reconnect();
+
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        release(accepting(false));
+
+        assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    private void init(ArchiveSetup.Mode mode) {
+        ArchiveSetup setup = new ArchiveSetup(
+                client.store(), layout, cluster.archive().config(), application.entropy(), client.loop());
+        world.await(setup.plan(SimArchive.URI, mode).thenCompose(change -> setup.apply(change, client.namespace())));
+    }
+
+    private void create(String name, ArchivePolicy policy, int segments) {
+        world.await(client.namespace()
+                .create(name, StreamConfig.DEFAULT.withCodec(Codec.NONE).withArchive(policy)));
+        append(name, segments);
+    }
+
+    private void setPolicy(String name, ArchivePolicy policy) {
+        world.await(client.namespace().configure(name, config -> config.withArchive(policy)));
+    }
+
+    private void append(String name, int segments) {
+        for (int i = 0; i < segments; i++) {
+            StreamWriter writer = world.await(client.namespace().openWriter(name));
+            world.await(writer.append(
+                    LogRecord.of(Long.toString(metadata(name).endOfEnded())).withKey(new byte[1])));
+            world.await(writer.close());
+        }
+    }
+
+    private List<Long> read(String name) {
+        List<Long> values = new ArrayList<>();
+        try (StreamReader reader = world.await(client.namespace()
+                .openReader(name, StartPosition.head(), ReaderOptions.skipping(Gap.Reason.REMOVED)))) {
+            runUntil(() -> {
+                world.await(reader.next(100, 1 << 20, ROUND))
+                        .forEach(record -> values.add(Long.parseLong(record.text())));
+                return reader.offset() == metadata(name).endOfEnded();
+            });
+        }
+        return values;
+    }
+
+    /** Waits until no bookie has the segments before {@code offset}. */
+    private void awaitEviction(String name, long offset) {
+        runUntil(() -> metadata(name).segments().stream()
+                .filter(segment -> segment.startOffset() < offset)
+                .allMatch(segment -> segment.evicted()
+                        && !cluster.ledgers().containsKey(segment.ledger().value())
+                        && cluster.bookies().stream()
+                                .allMatch(bookie ->
+                                        bookie.flushedEntries(segment.ledger().value()).length == 0)));
+    }
+
+    /** Saves the metadata. The result loses it, and puts the saved state in its place. */
+    private Runnable backUp(boolean inPlace) {
+        SimMetadata.Backup files = world.metadata().backup();
+        byte[] file = tool.backUp();
+        return () -> {
+            if (inPlace) {
+                lose(() -> world.metadata().restore(files));
+                world.runFor(ROUND);
+                tool.holdInPlace();
+            } else {
+                lose(cluster::loseMetadata);
+                tool.load(file);
+            }
+            world.runFor(ROUND);
+        };
+    }
+
+    private void wipeBookies() {
+        cluster.bookies().forEach(ClusterBookie::wipe);
+        cluster.bookies().forEach(bookie -> bookie.node().restart());
+        world.runFor(ROUND.multipliedBy(2));
+    }
+
+    private void lose(Runnable replacement) {
+        application.kill();
+        cluster.proxies().forEach(proxy -> proxy.node().kill());
+        world.metadata().outage(true);
+        replacement.run();
+        world.metadata().outage(false);
+    }
+
+    private static RestoreOptions accepting(boolean archiveLost) {
+        return new RestoreOptions(
+                Map.of(), List.of(), List.of(), Duration.ZERO, false, false, true, archiveLost, false);
+    }
+
+    private static List<String> held(Findings findings) {
+        return findings.outcomes().stream()
+                .filter(row -> row.outcome().equals(LedgerOutcome.HELD))
+                .map(LedgerOutcome::stream)
+                .toList();
+    }
+
+    private void release(RestoreOptions options) {
+        Findings findings = tool.reconcile(options);
+        assertThat(held(findings)).as("%s", findings.outcomes()).isEmpty();
+        cluster.proxies().get(0).node().restart();
+        reconnect();
+    }
+
+    private void reconnect() {
+        application.kill();
+        application.restart();
+        client = world.await(cluster.connect(application));
+    }
+
+    private void resume() {
+        assertThat(tool.neededLedgers()).isEmpty();
+        tool.resumeCollection();
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        long deadline = world.now() + Duration.ofMinutes(15).toNanos();
+        while (!condition.getAsBoolean()) {
+            assertThat(world.now()).isLessThan(deadline);
+            world.runFor(Duration.ofSeconds(5));
+        }
+    }
+
+    private List<String> copies(String name) {
+        return store.keys(ArchiveFormat.streamPrefix(metadata(name).id())).stream()
+                .filter(key -> key.endsWith(ArchiveFormat.INDEX))
+                .toList();
+    }
+
+    private String key(String name, int segment, String object) {
+        return ArchiveFormat.copyPrefix(
+                        metadata(name).id(),
+                        metadata(name).segments().get(segment).copy())
+                + object;
+    }
+
+    private StreamMetadata metadata(String name) {
+        return world.await(new StreamNodes(client.store(), layout)
+                        .readLinearizable(
+                                world.await(client.namespace().open(name)).id(), client.loop()))
+                .value();
+    }
+}
