@@ -8,7 +8,7 @@ import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import org.rocksdb.Options;
 
-/** The {@code archive} scenario: the archiving of one stream, on in-memory ledgers. See {@link ArchiveRun}. */
+/** The {@code archive} scenario: the archiving of one stream, on in-memory ledgers. See {@link ArchivingRun}. */
 public final class ArchiveScenario implements Scenario {
     @Override
     public String name() {
@@ -30,6 +30,6 @@ public final class ArchiveScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("archive mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new ArchiveRun(world).run());
+        return ScenarioResult.of(world, options, () -> new ArchivingRun(world).run());
     }
 }

@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
  * One run of the archive scenario. It adds changes of the policy, retention, small segments, a faulty store and a newer generation to a
  * {@link KeyedWorkload}, which is compacted in half of the runs. Then the faults end, and the stream is sealed or deleted.
  */
-final class ArchiveRun {
+final class ArchivingRun {
     private static final int STEPS = 50;
 
     private final SimWorld sim;
@@ -43,7 +43,7 @@ final class ArchiveRun {
     private boolean disrupted;
     private long copiedVersion;
 
-    ArchiveRun(SimWorld sim) {
+    ArchivingRun(SimWorld sim) {
         this.sim = sim;
         this.random = sim.random("archive run");
         this.archive = new SimArchive(sim);
@@ -78,6 +78,8 @@ final class ArchiveRun {
 
     private void start() {
         workload.start();
+// The setup refuses until the janitors have announced their features.
+sim.runFor(Duration.ofSeconds(1));
         SimNode operator = sim.node("operator");
         world.await(new ArchiveSetup(
                         operator.metaStore(),
@@ -221,8 +223,8 @@ final class ArchiveRun {
         }
         workload.await(checks::remainingWork);
         require(checkPrefix(), "A3", "the archive has no readable info");
-        workload.startReader();
-        sim.runFor(Duration.ofSeconds(1));
+        // Most segments are evicted by now.
+archive.injectFault(); workload.startColdReader(); sim.runFor(Duration.ofSeconds(10)); archive.heal();
         workload.awaitReaders();
     }
 
