@@ -78,8 +78,8 @@ final class ArchivingRun {
 
     private void start() {
         workload.start();
-// The setup refuses until the janitors have announced their features.
-sim.runFor(Duration.ofSeconds(1));
+        // The setup refuses until the janitors have announced their features.
+        sim.runFor(Duration.ofSeconds(1));
         SimNode operator = sim.node("operator");
         world.await(new ArchiveSetup(
                         operator.metaStore(),
@@ -224,7 +224,10 @@ sim.runFor(Duration.ofSeconds(1));
         workload.await(checks::remainingWork);
         require(checkPrefix(), "A3", "the archive has no readable info");
         // Most segments are evicted by now.
-archive.injectFault(); workload.startColdReader(); sim.runFor(Duration.ofSeconds(10)); archive.heal();
+        archive.injectFault();
+        workload.startColdReader();
+        sim.runFor(Duration.ofSeconds(10));
+        archive.heal();
         workload.awaitReaders();
     }
 
