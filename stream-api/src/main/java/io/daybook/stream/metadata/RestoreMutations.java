@@ -12,7 +12,6 @@ import io.daybook.stream.metadata.proto.StreamState;
 import io.daybook.stream.record.TailState;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -220,7 +219,7 @@ public final class RestoreMutations {
     /** Empties the slot of the pending copy, and adds the copies that no segment has to the garbage. */
     private static void settleArchive(Archiving archiving, long notBefore, StreamMetadata.Draft next) {
         adoptPolicy(archiving, next);
-        Set<String> listed = new HashSet<>();
+        Set<String> listed = new TreeSet<>();
         next.segments.stream().map(SegmentInfo::copy).filter(Objects::nonNull).forEach(listed::add);
         next.stored.getArchive().getGarbageList().forEach(garbage -> listed.add(garbage.getCopy()));
         archiving.disposable().forEach((copy, endOffset) -> {
