@@ -120,7 +120,7 @@ public final class ArchiveSetup {
                     }
                     if (!lacking.servers().isEmpty()) {
                         throw new StreamException.Unsupported(
-                                "the proxies or janitors %s do not support the archive; upgrade or stop them"
+                                "the proxies or janitors %s do not support the archive; upgrade or stop them, or retry if they are just starting"
                                         .formatted(lacking.servers()),
                                 null);
                     }

@@ -15,6 +15,7 @@ import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.proto.AccessRecord;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
@@ -43,6 +44,8 @@ final class NamespaceArchiver {
     /** The object in the archive, or null if it is unknown. */
     private @Nullable ArchiveNamespace stored;
 
+    private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
+
     NamespaceArchiver(
             MetaStore store, NamespaceLayout layout, Archive archive, Duration interval, BooleanSupplier elected) {
         this.store = store;
@@ -69,17 +72,25 @@ final class NamespaceArchiver {
         }
         return new NamespaceFeatures(store, layout, loop)
                 .policy()
-                .thenCompose(policy -> policy.hasArchive()
-                                && !policy.getArchive().getReadOnly()
-                        ? new RestoreGuard(store)
-                                .unlessRestoring(() -> readStored().thenCompose(before -> update(before, policy)), loop)
-                        : loop.completed(null));
+                .thenCompose(policy ->
+                        policy.hasArchive() && !policy.getArchive().getReadOnly()
+                                ? new RestoreGuard(store)
+                                        .unlessRestoring(
+                                                () -> readStored(policy.getArchive())
+                                                        .thenCompose(before -> update(before, policy)),
+                                                loop)
+                                : loop.completed(null));
     }
 
-    private Promise<ArchiveNamespace> readStored() {
+    private Promise<ArchiveNamespace> readStored(ArchiveLocation current) {
+        if (!current.equals(location)) {
+            location = current;
+            stored = null;
+        }
         return stored != null
                 ? loop.completed(stored)
-                : archive.read(ArchiveFormat.NAMESPACE, ArchiveNamespace.parser())
+                : archive.checkIdentity()
+                        .thenCompose(right -> archive.read(ArchiveFormat.NAMESPACE, ArchiveNamespace.parser()))
                         .recover(StreamException.class, failure -> {
                             if (!Archive.isDamage(failure)) {
                                 throw failure;

@@ -17,6 +17,8 @@ import io.daybook.stream.reader.ReaderConfig;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,11 +40,13 @@ class ArchiveReadTest extends ArchiveFixture {
         long requests = store.requests();
         assertThat(seek(StartPosition.txid(45))).isEqualTo(5);
         assertThat(store.requests() - requests).isLessThanOrEqualTo(3);
+        Map<Long, Long> firstByTime = new TreeMap<>();
         for (ReadRecord record : world.readAll(namespace, "s")) {
+            firstByTime.putIfAbsent(record.timestamp(), record.offset());
             assertThat(seek(StartPosition.txid(record.txid()))).isEqualTo(record.offset());
             assertThat(seek(StartPosition.eventTime(record.txid() + 1))).isEqualTo(record.offset() + 1);
             assertThat(seek(StartPosition.time(Instant.ofEpochMilli(record.timestamp()))))
-                    .isEqualTo(record.offset());
+                    .isEqualTo(firstByTime.get(record.timestamp()));
         }
         assertThat(offsets(world.await(stream.openReader(StartPosition.offset(7)))))
                 .isEqualTo(offsetsFrom(7));

@@ -19,6 +19,7 @@ import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Gap;
@@ -400,6 +401,14 @@ class OptionsContractTest extends ClientContract {
             assertThat(isRefused(() -> writer.append("a"), StreamException.Invalid.class))
                     .isTrue();
         }
+    }
+
+    @Test
+    @Covers("archive")
+    void refusesArchivingWithoutAnArchive() {
+        assertThatThrownBy(() -> writerOf(StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON)))
+                .isInstanceOf(StreamException.Unsupported.class)
+                .hasMessageContaining("archive init");
     }
 
     @Test
