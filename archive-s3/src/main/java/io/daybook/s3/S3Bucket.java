@@ -119,12 +119,13 @@ final class S3Bucket implements AutoCloseable {
                 });
     }
 
-    void list(String prefix, @Nullable String token, Pending<ObjectStore.Page> request) {
+    void list(String prefix, boolean directories, @Nullable String token, Pending<ObjectStore.Page> request) {
         send(
                 request,
                 signed -> client.listObjectsV2(list -> list.overrideConfiguration(signed)
                         .bucket(location.bucket())
                         .prefix(location.prefix() + prefix)
+                        .delimiter(directories ? "/" : null)
                         .continuationToken(token)),
                 (response, failure) -> {
                     if (failure != null) {
@@ -132,7 +133,9 @@ final class S3Bucket implements AutoCloseable {
                     } else if (!isListing(response, location.prefix() + prefix, token)) {
                         S3Failures.reportForeign(response, request);
                     } else {
-                        request.complete(page(response));
+                        request.complete(new ObjectStore.Page(
+                                directories ? directories(response) : objects(response),
+                                response.isTruncated() ? response.nextContinuationToken() : null));
                     }
                 });
     }
@@ -164,11 +167,20 @@ final class S3Bucket implements AutoCloseable {
         String next = response.nextContinuationToken();
         return response.isTruncated() != null
                 && (!response.isTruncated() || (next != null && !next.isEmpty() && !next.equals(token)))
-                && response.contents().stream().allMatch(object -> object.key().startsWith(prefix));
+                && response.contents().stream().allMatch(object -> object.key().startsWith(prefix))
+                && response.commonPrefixes().stream()
+                        .allMatch(directory -> directory.prefix().startsWith(prefix));
     }
 
-    private ObjectStore.Page page(ListObjectsV2Response response) {
-        List<ObjectStore.Item> items = response.contents().stream()
+    private List<ObjectStore.Item> directories(ListObjectsV2Response response) {
+        return response.commonPrefixes().stream()
+                .map(directory -> new ObjectStore.Item(
+                        directory.prefix().substring(location.prefix().length()), 0, 0))
+                .toList();
+    }
+
+    private List<ObjectStore.Item> objects(ListObjectsV2Response response) {
+        return response.contents().stream()
                 // Consoles and some stores create such markers for directories.
                 .filter(object -> !object.key().endsWith("/"))
                 .map(object -> new ObjectStore.Item(
@@ -176,7 +188,6 @@ final class S3Bucket implements AutoCloseable {
                         object.size(),
                         object.lastModified().toEpochMilli()))
                 .toList();
-        return new ObjectStore.Page(items, response.isTruncated() ? response.nextContinuationToken() : null);
     }
 
     private <R> void send(

@@ -53,7 +53,15 @@ final class S3ObjectStore implements ObjectStore {
     @Override
     public Promise<Page> list(String prefix, @Nullable String token, Loop loop) {
         ObjectArguments.checkPrefix(prefix);
-        return requests.submit("list " + prefix + "*", pool, loop, request -> bucket().list(prefix, token, request));
+        return requests.submit(
+                "list " + prefix + "*", pool, loop, request -> bucket().list(prefix, false, token, request));
+    }
+
+    @Override
+    public Promise<Page> listDirectories(String prefix, @Nullable String token, Loop loop) {
+        ObjectArguments.checkPrefix(prefix);
+        return requests.submit(
+                "list " + prefix + "*/", pool, loop, request -> bucket().list(prefix, true, token, request));
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -271,19 +272,35 @@ public final class SimObjectStore implements ObjectStore.Opener {
         @Override
         public Promise<Page> list(String prefix, @Nullable String token, Loop loop) {
             ObjectArguments.checkPrefix(prefix);
-            return send(Operation.LIST, prefix, loop, () -> {
-                List<Item> items = target().tailMap(token == null ? prefix : token, false).entrySet().stream()
-                        .takeWhile(entry -> entry.getKey().startsWith(prefix))
-                        .limit(PAGE_ITEMS)
-                        .map(entry -> new Item(
-                                entry.getKey(), entry.getValue().bytes.length, entry.getValue().modifiedMillis))
-                        .toList();
-                return new Page(
-                        items,
-                        items.size() < PAGE_ITEMS
-                                ? null
-                                : items.get(PAGE_ITEMS - 1).key());
-            });
+            return send(Operation.LIST, prefix, loop, () -> page(objectsBelow(prefix, token)));
+        }
+
+        @Override
+        public Promise<Page> listDirectories(String prefix, @Nullable String token, Loop loop) {
+            ObjectArguments.checkPrefix(prefix);
+            return send(
+                    Operation.LIST,
+                    prefix,
+                    loop,
+                    () -> page(objectsBelow(prefix, token)
+                            .map(item -> item.key().substring(0, item.key().indexOf('/', prefix.length()) + 1))
+                            .filter(directory -> !directory.isEmpty() && !directory.equals(token))
+                            .distinct()
+                            .map(directory -> new Item(directory, 0, 0))));
+        }
+
+        private Stream<Item> objectsBelow(String prefix, @Nullable String token) {
+            return target().tailMap(token == null ? prefix : token, false).entrySet().stream()
+                    .takeWhile(entry -> entry.getKey().startsWith(prefix))
+                    .map(entry ->
+                            new Item(entry.getKey(), entry.getValue().bytes.length, entry.getValue().modifiedMillis));
+        }
+
+        private static Page page(Stream<Item> remaining) {
+            List<Item> items = remaining.limit(PAGE_ITEMS).toList();
+            return new Page(
+                    items,
+                    items.size() < PAGE_ITEMS ? null : items.get(PAGE_ITEMS - 1).key());
         }
 
         @Override

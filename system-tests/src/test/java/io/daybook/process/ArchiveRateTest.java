@@ -79,6 +79,7 @@ class ArchiveRateTest extends JanitorBenchmark {
                     * (double) (1 << 30)
                     / daybook.describe("evicted").archive().copiedBytes();
             System.out.printf("puts per GiB: %.1f%n", puts);
+            assertThat(puts).isLessThanOrEqualTo(40);
         }
         replay("local", ObjectStores.INSTALLED);
         replay("evicted", ObjectStores.INSTALLED);
@@ -284,6 +285,11 @@ class ArchiveRateTest extends JanitorBenchmark {
         @Override
         public Promise<Page> list(String prefix, String token, Loop loop) {
             return store.list(prefix, token, loop);
+        }
+
+        @Override
+        public Promise<Page> listDirectories(String prefix, String token, Loop loop) {
+            return store.listDirectories(prefix, token, loop);
         }
 
         @Override

@@ -67,6 +67,19 @@ final class DirectoryListings {
                 unvisited.isEmpty() ? null : suspend(items.get(items.size() - 1).key(), unvisited));
     }
 
+    /** Returns all directories directly below {@code prefix} in one page. */
+    ObjectStore.Page directories(String prefix, Runnable progress) throws IOException {
+        List<ObjectStore.Item> items = new ArrayList<>();
+        for (String name : names(root.resolve(prefix))) {
+            BasicFileAttributes attributes = isHidden(name) ? null : attributesIfPresent(root.resolve(prefix + name));
+            progress.run();
+            if (attributes != null && attributes.isDirectory()) {
+                items.add(new ObjectStore.Item(prefix + name + "/", 0, 0));
+            }
+        }
+        return new ObjectStore.Page(items, null);
+    }
+
     static @Nullable BasicFileAttributes attributesIfPresent(Path file) throws IOException {
         try {
             return Files.readAttributes(file, BasicFileAttributes.class);

@@ -111,6 +111,16 @@ final class DirectoryObjectStore implements ObjectStore {
     }
 
     @Override
+    public Promise<Page> listDirectories(String prefix, @Nullable String token, Loop loop) {
+        ObjectArguments.checkPrefix(prefix);
+        return submit("list " + prefix + "*/", loop, request -> {
+            Page page = listings.directories(prefix, request::reportProgress);
+            checkRoot();
+            request.complete(page);
+        });
+    }
+
+    @Override
     public Promise<Void> delete(String key, Loop loop) {
         ObjectArguments.checkKey(key);
         return submit("delete " + key, loop, request -> {

@@ -33,6 +33,12 @@ public interface ObjectStore extends AutoCloseable {
      */
     Promise<Page> list(String prefix, @Nullable String token, Loop loop);
 
+    /**
+     * Like {@link #list}, but returns one item for each directory directly below {@code prefix}, however many objects it has. The key of
+     * an item ends with {@code /}, and its size and time are 0. A store may also list empty directories.
+     */
+    Promise<Page> listDirectories(String prefix, @Nullable String token, Loop loop);
+
     /** Deletes an object. Succeeds if the key is absent. */
     Promise<Void> delete(String key, Loop loop);
 

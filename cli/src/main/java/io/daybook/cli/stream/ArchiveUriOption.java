@@ -66,8 +66,8 @@ final class ArchiveUriOption {
         try (NettyLoops threads = NettyLoops.start("db-client", 1, SystemClock.INSTANCE);
                 Namespace namespace = ArchiveCatalog.open(
                                 location, config, threads.loops().of(0))
-                        .thenCompose(archive ->
-                                ArchiveNamespace.open(archive, warn.andThen(problem -> affected.set(true)), warn))
+                        .thenApply(archive ->
+                                new ArchiveNamespace(archive, warn.andThen(problem -> affected.set(true)), warn))
                         .join()) {
             int exitCode = body.run(namespace);
             return exitCode == ExitCode.OK && affected.get() ? ExitCode.PROBLEMS : exitCode;

@@ -28,9 +28,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -39,18 +37,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Describes streams from the archive alone. Confined to the archive's loop; promises fail as the reads of {@link Archive} do. */
 public record ArchiveCatalog(Archive archive) {
-    private static final Pattern INFO_KEY = Pattern.compile(ArchiveFormat.STREAMS + "([0-9a-f]{16})/info");
-    private static final Pattern STREAM_KEY = Pattern.compile(ArchiveFormat.STREAMS + "(?!0+/)([0-9a-f]{16})/.+");
+    private static final Pattern STREAM_KEY = Pattern.compile(ArchiveFormat.STREAMS + "(?!0+/)([0-9a-f]{16})/.*");
     private static final int PARALLELISM = 16;
 
     /**
      * A copy with a valid index.
      *
      * @param segment the segment as an evicted one
-     * @param head a lower bound of the stream's head
+     * @param own whether the current generation has made it
+     * @param head a lower bound of the stream's head. It is 0 unless the copy is {@code own}, because the cluster of an earlier generation
+     *     may have continued the stream with other records, and truncated those.
      * @param complete whether all its objects are listed with their full size
      */
-    public record Copy(SegmentInfo segment, long head, boolean complete, long writtenMillis) {}
+    public record Copy(SegmentInfo segment, boolean own, long head, boolean complete, long writtenMillis) {}
 
     /** @param damaged the reason for each copy whose index exists, but is invalid */
     public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {
@@ -97,16 +96,16 @@ public record ArchiveCatalog(Archive archive) {
                 });
     }
 
-    /** Lists the streams that have an {@code info}, including deleted ones. */
+    /** Lists the streams that may have objects, including deleted ones. The cost does not depend on the size of the streams. */
     public Promise<List<StreamId>> streams() {
-        SortedSet<String> ids = new TreeSet<>();
-        return list(ArchiveFormat.STREAMS, item -> {
-                    Matcher matcher = INFO_KEY.matcher(item.key());
-                    if (matcher.matches()) {
-                        ids.add(matcher.group(1));
-                    }
-                })
-                .thenApply(done -> ids.stream().map(StreamId::parse).toList());
+        return archive.checkIdentity()
+                .thenCompose(right -> archive.directories(ArchiveFormat.STREAMS))
+                .thenCompose(directories -> archive.checkIdentity()
+                        .thenApply(right -> directories.stream()
+                                .map(ArchiveCatalog::streamOf)
+                                .filter(Objects::nonNull)
+                                .sorted()
+                                .toList()));
     }
 
     /** Returns the stream that an object belongs to, or null if the key has another form. */
@@ -148,16 +147,20 @@ public record ArchiveCatalog(Archive archive) {
         return item == null
                 ? archive.loop().completed(null)
                 : archive.readIndex(stream, copy)
-                        .thenAccept(index -> found.valid()
-                                .add(new Copy(
-                                        StreamMetadataFormat.segment(index.getSegment())
-                                                .storedIn(copy, true),
-                                        index.getHead(),
-                                        listed.dataBytes
-                                                >= index.getBlocksList().stream()
-                                                        .mapToLong(ArchiveBlock::getLength)
-                                                        .sum(),
-                                        item.modifiedMillis())))
+                        .thenAccept(index -> {
+                            boolean own = index.getGeneration().equals(archive.generation());
+                            long bytes = index.getBlocksList().stream()
+                                    .mapToLong(ArchiveBlock::getLength)
+                                    .sum();
+                            found.valid()
+                                    .add(new Copy(
+                                            StreamMetadataFormat.segment(index.getSegment())
+                                                    .storedIn(copy, true),
+                                            own,
+                                            own ? index.getHead() : 0,
+                                            listed.dataBytes >= bytes,
+                                            item.modifiedMillis()));
+                        })
                         .recover(StreamException.DataLost.class, deletedMeanwhile -> null)
                         .recover(StreamException.Corrupt.class, damage -> {
                             found.damaged().put(copy, String.valueOf(damage.getMessage()));
@@ -204,7 +207,7 @@ public record ArchiveCatalog(Archive archive) {
             seq = segment.seq();
         }
         if (stream.getSegmentsCount() == 0) {
-            // Only a segment tells where the stream ends.
+            // The end of a stream is derived from its last segment.
             stream.addSegments(SegmentDescriptor.newBuilder()
                     .setState(SegmentState.SEGMENT_CLOSED)
                     .setLocation(SegmentLocation.EVICTED)
@@ -220,6 +223,7 @@ public record ArchiveCatalog(Archive archive) {
 
     private static Collection<SegmentInfo> choose(List<Copy> copies, long head) {
         Comparator<Copy> preference = Comparator.comparing(Copy::complete)
+                .thenComparing(Copy::own)
                 .thenComparingLong(copy -> copy.segment().lineage().version())
                 .thenComparingLong(copy -> copy.segment().epoch())
                 .thenComparingLong(Copy::writtenMillis);
@@ -239,9 +243,10 @@ public record ArchiveCatalog(Archive archive) {
         return chosen.values();
     }
 
-    /** Missing offsets need a segment number of their own. */
+    /** Missing offsets need a segment number of their own. A lower epoch shows the segment of a cluster that has been replaced. */
     private static boolean precedes(SegmentInfo first, SegmentInfo second) {
         return first.endOffset() <= second.startOffset()
+                && first.epoch() <= second.epoch()
                 && first.seq() + (first.endOffset() < second.startOffset() ? 1 : 0) < second.firstSeq();
     }
 }

@@ -25,16 +25,16 @@ import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A read-only namespace of the streams in an archive, which needs no cluster. Deleted streams are hidden. If two streams have one name, the newer one
@@ -52,60 +52,69 @@ public final class ArchiveNamespace implements Namespace {
 
     private final ArchiveCatalog catalog;
     private final Consumer<String> onProblem;
+    private final Consumer<String> onWarning;
     private final Loop loop;
     private final SortedMap<String, Named> names = new TreeMap<>();
-    private final Map<String, StreamId> ids = new TreeMap<>();
     private final SortedMap<StreamId, String> unnamed = new TreeMap<>();
 
     /** Has only the stream that was opened last, because opening takes a request for each segment. */
     private Map<StreamId, Promise<LogStream>> opened = Map.of();
 
-    private ArchiveNamespace(Archive archive, Consumer<String> onProblem) {
-        this.catalog = new ArchiveCatalog(archive);
-        this.onProblem = onProblem;
-        this.loop = archive.loop();
-    }
+    private @Nullable Promise<Void> namesRead;
 
     /**
-     * Reads the names of all streams, and takes ownership of {@code archive}.
+     * Takes ownership of {@code archive}.
      *
      * @param onProblem receives the damage and the gaps that affect a listing or an opened stream
      * @param onWarning receives what may give a name an unexpected meaning
      */
-    public static Promise<Namespace> open(Archive archive, Consumer<String> onProblem, Consumer<String> onWarning) {
-        ArchiveNamespace namespace = new ArchiveNamespace(archive, onProblem);
-        return Async.on(archive.loop(), () -> namespace.readNames(onWarning))
-                .whenComplete((done, failure) -> {
-                    if (failure != null) {
-                        archive.close();
-                    }
-                })
-                .thenApply(done -> namespace);
+    public ArchiveNamespace(Archive archive, Consumer<String> onProblem, Consumer<String> onWarning) {
+        this.catalog = new ArchiveCatalog(archive);
+        this.onProblem = onProblem;
+        this.onWarning = onWarning;
+        this.loop = archive.loop();
     }
 
-    private Promise<Void> readNames(Consumer<String> onWarning) {
-        Set<StreamId> found = new TreeSet<>();
-        return catalog.list(ArchiveFormat.STREAMS, item -> {
-                    StreamId id = ArchiveCatalog.streamOf(item.key());
-                    if (id != null
-                            && (item.key().equals(ArchiveFormat.infoKey(id))
-                                    || item.key().endsWith("/" + ArchiveFormat.INDEX))) {
-                        found.add(id);
-                    }
-                })
-                .thenCompose(listed -> Async.forEach(
-                        loop,
-                        found,
-                        PARALLELISM,
-                        id -> readInfo(id).thenAccept(info -> add(id, info.getStream(), onWarning))))
-                .thenRun(() -> unnamed.values().forEach(onWarning));
-    }
-
-    private void add(StreamId id, StreamRecord stream, Consumer<String> onWarning) {
-        if (stream.getState() == StreamState.DELETING) {
-            return;
+    /** Takes a request for each stream, so a stream that is opened by its id does not wait for it. */
+    private Promise<Void> readNames() {
+        if (namesRead == null) {
+            namesRead = catalog.streams()
+                    .thenCompose(found -> Async.forEach(
+                            loop,
+                            found,
+                            PARALLELISM,
+                            id -> findInfo(id).thenAccept(info -> {
+                                if (info != null) {
+                                    add(id, info.getStream());
+                                }
+                            })))
+                    .thenRun(() -> unnamed.values().forEach(onWarning));
         }
-        ids.put(id.toString(), id);
+        return namesRead;
+    }
+
+    /** Completes with null if a stream is deleted, or has neither an {@code info} nor an index. */
+    private Promise<@Nullable ArchiveStreamInfo> findInfo(StreamId id) {
+        return readInfo(id).thenCompose(info -> {
+            if (!unnamed.containsKey(id)) {
+                return loop.<@Nullable ArchiveStreamInfo>completed(
+                        info.getStream().getState() == StreamState.DELETING ? null : info);
+            }
+            List<String> keys = new ArrayList<>();
+            return catalog.list(ArchiveFormat.streamPrefix(id), item -> keys.add(item.key()))
+                    .<@Nullable ArchiveStreamInfo>thenApply(listed -> {
+                        if (keys.stream()
+                                .anyMatch(key -> key.equals(ArchiveFormat.infoKey(id))
+                                        || key.endsWith("/" + ArchiveFormat.INDEX))) {
+                            return info;
+                        }
+                        unnamed.remove(id);
+                        return null;
+                    });
+        });
+    }
+
+    private void add(StreamId id, StreamRecord stream) {
         names.merge(stream.getName(), new Named(id, stream.getCreatedMs()), (first, second) -> {
             boolean firstIsOlder = Comparator.comparingLong(Named::createdMillis)
                             .thenComparing(Named::id)
@@ -142,24 +151,36 @@ public final class ArchiveNamespace implements Namespace {
 
     @Override
     public CompletableFuture<List<String>> list(String prefix) {
-        return Async.on(loop, () -> {
+        return Async.on(loop, this::readNames).thenApply(done -> {
             unnamed.values().forEach(onProblem);
-            return loop.completed(names.keySet().stream()
+            return names.keySet().stream()
                     .filter(name -> name.startsWith(prefix))
-                    .toList());
+                    .toList();
+        });
+    }
+
+    private Promise<StreamId> find(String name) {
+        StreamId id = names.containsKey(name) ? null : ArchiveCatalog.streamOf(ArchiveFormat.STREAMS + name + "/");
+        return id == null || !id.toString().equals(name)
+                ? findByName(name)
+                : findInfo(id).thenCompose(info -> info == null ? findByName(name) : loop.completed(id));
+    }
+
+    private Promise<StreamId> findByName(String name) {
+        return readNames().thenApply(done -> {
+            Named named = names.get(name);
+            if (named == null) {
+                throw new StreamException.NotFound(
+                        "the archive has no stream '%s'; 'daybook stream list --archive' shows its streams"
+                                .formatted(name));
+            }
+            return named.id();
         });
     }
 
     @Override
     public CompletableFuture<LogStream> open(String name) {
-        return Async.on(loop, () -> {
-            Named named = names.get(name);
-            StreamId id = named == null ? ids.get(name) : named.id();
-            if (id == null) {
-                throw new StreamException.NotFound(
-                        "the archive has no stream '%s'; 'daybook stream list --archive' shows its streams"
-                                .formatted(name));
-            }
+        return Async.on(loop, () -> find(name)).thenCompose(id -> {
             Promise<LogStream> stream = opened.get(id);
             if (stream == null || stream.isCompletedExceptionally()) {
                 stream = load(id);
@@ -183,6 +204,13 @@ public final class ArchiveNamespace implements Namespace {
         Consumer<String> report = problem -> onProblem.accept("stream %s: %s".formatted(stream.name(), problem));
         copies.damaged().values().forEach(damage -> report.accept(damage + "; its records may be missing"));
         copies.problems(stream.segments()).values().forEach(report);
+        copies.valid().stream()
+                .filter(copy -> !copy.complete())
+                .map(ArchiveCatalog.Copy::segment)
+                .filter(newer -> replacesChosen(newer, stream))
+                .forEach(newer -> report.accept(
+                        "copy %s is incomplete, so offsets %d to %d are read from older copies, which may have compacted records and deleted keys"
+                                .formatted(newer.copy(), newer.startOffset(), newer.endOffset() - 1)));
         stream.segments().stream()
                 .filter(segment -> segment.state() == SegmentInfo.State.LOST)
                 .forEach(gap -> report.accept("the archive lacks offsets %d to %d; the next record is at offset %d"
@@ -191,6 +219,13 @@ public final class ArchiveNamespace implements Namespace {
             report.accept("the archive lacks the last offsets, %d to %d"
                     .formatted(stream.endOfEnded(), info.getSealedOffset() - 1));
         }
+    }
+
+    private static boolean replacesChosen(SegmentInfo copy, StreamMetadata stream) {
+        SegmentInfo chosen = stream.covering(copy.seq());
+        return copy.lineage().compacted()
+                && chosen != null
+                && chosen.lineage().version() < copy.lineage().version();
     }
 
     @Override

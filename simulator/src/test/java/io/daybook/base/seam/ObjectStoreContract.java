@@ -100,6 +100,22 @@ public abstract class ObjectStoreContract {
     }
 
     @Test
+    protected void listsEachDirectoryBelowAPrefixOnce() {
+        List.of("a/1/x", "a/1/y/z", "a/2/x", "a/3/x", "a/4/x", "a/5/x", "a/file", "ab/6/x")
+                .forEach(key -> put(key, "x"));
+        List<String> directories = new ArrayList<>();
+        String token = null;
+        do {
+            ObjectStore.Page page = await(store.listDirectories("a/", token, loop()));
+            page.items().forEach(item -> directories.add(item.key()));
+            token = page.next();
+        } while (token != null);
+
+        assertThat(directories).containsExactlyInAnyOrder("a/1/", "a/2/", "a/3/", "a/4/", "a/5/");
+        assertThat(await(store.listDirectories("b/", null, loop())).items()).isEmpty();
+    }
+
+    @Test
     protected void completesOnTheCallersLoop() {
         Loop loop = loop();
         Promise<Boolean> onLoop = loop.promise();

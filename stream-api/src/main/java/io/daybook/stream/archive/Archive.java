@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongFunction;
@@ -124,6 +125,11 @@ public final class Archive implements AutoCloseable {
 
     // ---- identity
 
+    /** Returns the name of this cluster's generation. A request must have succeeded before. */
+    public String generation() {
+        return Objects.requireNonNull(location).getGeneration();
+    }
+
     /** Returns the names of the generations, the newest one last. */
     public Promise<List<String>> generations() {
         return list(ArchiveFormat.GENERATIONS)
@@ -216,19 +222,37 @@ public final class Archive implements AutoCloseable {
                 .thenApply(done -> items);
     }
 
+    /** Lists the directories directly below a prefix, each with a final slash. The store is not identified, as in {@link #list}. */
+    public Promise<List<String>> directories(String prefix) {
+        List<String> directories = new ArrayList<>();
+        Promise<Void> done = loop.promise();
+        nextPage(
+                (open, token) -> open.listDirectories(prefix, token, loop),
+                null,
+                page -> {
+                    page.forEach(item -> directories.add(item.key()));
+                    return true;
+                },
+                done);
+        return done.thenApply(listed -> directories);
+    }
+
     /** Passes the pages of a listing to {@code proceed}, until that returns false. */
     public Promise<Void> forEachPage(String prefix, Predicate<List<ObjectStore.Item>> proceed) {
         Promise<Void> done = loop.promise();
-        nextPage(prefix, null, proceed, done);
+        nextPage((open, token) -> open.list(prefix, token, loop), null, proceed, done);
         return done;
     }
 
     private void nextPage(
-            String prefix, @Nullable String token, Predicate<List<ObjectStore.Item>> proceed, Promise<Void> done) {
-        request(open -> open.list(prefix, token, loop))
+            BiFunction<ObjectStore, @Nullable String, Promise<ObjectStore.Page>> listing,
+            @Nullable String token,
+            Predicate<List<ObjectStore.Item>> proceed,
+            Promise<Void> done) {
+        request(open -> listing.apply(open, token))
                 .thenAccept(page -> {
                     if (proceed.test(page.items()) && page.next() != null) {
-                        nextPage(prefix, page.next(), proceed, done);
+                        nextPage(listing, page.next(), proceed, done);
                     } else {
                         done.complete(null);
                     }

@@ -39,7 +39,8 @@ public final class CopyWriter {
                 .setStreamId(stream.value())
                 .setCopy(copy)
                 .setSegment(segment)
-                .setHead(head);
+                .setHead(head)
+                .setGeneration(archive.generation());
         this.buffer = ByteBuffer.allocate(
                 (int) Math.min(BLOCK_BYTES, segment.getBytes() + Integer.BYTES * (segment.getLastEntry() + 1)));
     }

@@ -96,6 +96,10 @@ final class ArchivedTopicsTest {
         assertThatThrownBy(() -> create(Map.of(ENABLE, "true")))
                 .hasCauseInstanceOf(InvalidConfigurationException.class)
                 .hasMessageContaining("archive init");
+        admin.createTopics(List.of(
+                        new NewTopic("mirrored", 1, (short) 1).configs(Map.of("remote.log.delete.on.disable", "true"))))
+                .all()
+                .get();
         initArchive();
         create(Map.of(ENABLE, "true", "local.retention.ms", "1000", "retention.ms", "5000"));
         admin.createPartitions(Map.of("orders", NewPartitions.increaseTo(3)))
@@ -169,11 +173,7 @@ final class ArchivedTopicsTest {
             consumer.assign(List.of(EVICTED, new TopicPartition("orders", 1)));
             consumer.seekToBeginning(List.of());
             assertThat(GroupClients.read(consumer, 1)).containsExactly("local");
-            var search = ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
-                    .setTargetTimes(List.of(new ListOffsetsTopic()
-                            .setName("orders")
-                            .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(1)))));
-            assertThat(connection.send(search, 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
+            assertThat(connection.send(searchByTime(), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
 
             storeResponds.complete(null);
             assertThat(GroupClients.read(consumer, 3)).containsExactly("a", "b", "c");
@@ -181,6 +181,41 @@ final class ArchivedTopicsTest {
         assertThat(offset(OffsetSpec.forTimestamp(1))).isZero();
         assertThat(get("application/json").join()).contains("\"offset\":0");
         events.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1", "id: 2"));
+    }
+
+    @Test
+    void searchesThatWaitForTheStoreReleaseTheirMemory() throws Exception {
+        initArchive();
+        daybook.setDefaults(daybook.defaults().withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO)));
+        create(Map.of());
+        appendSegment("orders", "a");
+        appendSegment("orders", "b");
+        appendSegment("orders/1", "local");
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        daybook.seal("orders");
+        storeResponds = new CompletableFuture<>();
+
+        List<CompletableFuture<String>> searches = IntStream.range(0, 16)
+                .mapToObj(i ->
+                        send("/records?fromTxid=0", HttpRequest.newBuilder().header("accept", "text/event-stream")))
+                .toList();
+        try (var consumer = proxies.consumer(Map.of("auto.offset.reset", "none"));
+                GroupConnection connection = new GroupConnection(proxy)) {
+            assertThat(connection.send(searchByTime(), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
+            consumer.assign(List.of(new TopicPartition("orders", 1)));
+            consumer.seekToBeginning(List.of());
+            assertThat(GroupClients.read(consumer, 1)).containsExactly("local");
+        }
+
+        storeResponds.complete(null);
+        searches.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1"));
+    }
+
+    private static ListOffsetsRequest.Builder searchByTime() {
+        return ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
+                .setTargetTimes(List.of(new ListOffsetsTopic()
+                        .setName("orders")
+                        .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(1)))));
     }
 
     private void initArchive() {
@@ -293,6 +328,11 @@ final class ArchivedTopicsTest {
         @Override
         public Promise<ObjectStore.Page> list(String prefix, String token, Loop loop) {
             return delegate.list(prefix, token, loop);
+        }
+
+        @Override
+        public Promise<ObjectStore.Page> listDirectories(String prefix, String token, Loop loop) {
+            return delegate.listDirectories(prefix, token, loop);
         }
 
         @Override

@@ -121,11 +121,13 @@ public final class SharedTails implements AutoCloseable {
         TailShard shard = shard(stream.id());
         Loop loop = shard.loop();
         Reservation readerMemory = memory.readers().newReservation();
-        CompletableFuture<StreamReader> opened = readerMemory
-                .reserveBriefly(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
-                .thenCompose(granted -> granted
-                        ? TailWait.openReader(stream, start, options, loop)
-                        : CompletableFuture.failedFuture(readerMemory.rejection()))
+        CompletableFuture<StreamReader> opened = new ReaderOpening(
+                        stream,
+                        options,
+                        readerMemory,
+                        () -> readerMemory.reserveBriefly(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop),
+                        loop)
+                .open(start, () -> TailWait.openReader(stream, start, options, loop))
                 .<StreamReader>thenApply(reader -> {
                     long offset = reader.offset();
                     boolean contended = memory.readers().waiting() > 0;

@@ -9,6 +9,7 @@ import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.RecentDemand;
 import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.ReaderOpening;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.Gap;
@@ -173,8 +174,13 @@ final class PageReader {
     }
 
     private CompletableFuture<Page> readPage(View view, int bytesMax) {
-        return reserve(readerMemory, ProxyMemory.READER_BYTES)
-                .thenCompose(reserved -> view.openReader(query.from(), query.options()))
+        return new ReaderOpening(
+                        stream,
+                        query.options(),
+                        readerMemory,
+                        () -> readerMemory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop),
+                        loop)
+                .open(query.from(), () -> view.openReader(query.from(), query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
                     return new PageBuilder(reader, view).read(bytesMax).whenComplete((page, failure) -> reader.close());

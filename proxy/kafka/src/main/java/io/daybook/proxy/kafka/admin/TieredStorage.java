@@ -49,7 +49,7 @@ final class TieredStorage {
             LOCAL_MILLIS,
             LOCAL_BYTES);
 
-    /** The configs that must stay false. */
+    /** The configs that must be false while a topic is archived. Otherwise they have no effect, as in Kafka. */
     static final List<String> UNSUPPORTED = List.of("remote.log.copy.disable", "remote.log.delete.on.disable");
 
     private TieredStorage() {}
@@ -90,7 +90,8 @@ final class TieredStorage {
         }
         for (String name : UNSUPPORTED) {
             if (Boolean.parseBoolean(next.declared().get(name))
-                    && (turnsOn(current, next) || changes(name, current, next))) {
+                    && (turnsOn(current, next)
+                            || (current.stream().archive().enabled() && changes(name, current, next)))) {
                 throw new InvalidConfigurationException(
                         "%s must be false; %s=false stops the copying, and keeps archived records until the retention deletes them"
                                 .formatted(name, ENABLE));

@@ -111,7 +111,6 @@ final class ListOffsetsHandler implements ApiHandler {
         if (lastStart.expired(components.loop().clock())) {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
-
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
             CompletableFuture<Long> end = latest.find(stream).thenApply(LatestOffsets.Latest::offset);
             return limitDuringOutage(watermarks.orLastKnown(stream, end, true, StreamInfo::tail))
@@ -124,8 +123,10 @@ final class ListOffsetsHandler implements ApiHandler {
         // Finding the latest offset also makes all acknowledged records visible to the search.
         return limitDuringOutage(latest.find(stream).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
+            Duration remaining = Duration.ofNanos(
+                    Math.max(0, lastStart.remainingNanos(components.loop().clock())));
             return timestamp == ListOffsetsRequest.MAX_TIMESTAMP
-                    ? limitIfEvicted(stream, START_TIMEOUT, search.largest(lastStart))
+                    ? limitIfEvicted(stream, remaining, search.largest(lastStart))
                     : limitIfEvicted(stream, ARCHIVE_TIMEOUT, search.firstFrom(timestamp));
         }));
     }

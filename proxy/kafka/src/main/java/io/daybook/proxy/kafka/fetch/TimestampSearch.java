@@ -6,6 +6,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.ReaderOpening;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
@@ -126,10 +127,13 @@ final class TimestampSearch {
             StartPosition start, ReaderOptions options, Function<StreamReader, CompletableFuture<T>> read) {
         Reservation memory = components.tails().memory().readers().newReservation();
         Loop loop = components.loop(stream.id());
-        return memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop)
-                .thenCompose(granted -> granted
-                        ? stream.openReader(start, options)
-                        : CompletableFuture.failedFuture(memory.rejection()))
+        return new ReaderOpening(
+                        stream,
+                        options,
+                        memory,
+                        () -> memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop),
+                        loop)
+                .open(start, () -> stream.openReader(start, options))
                 .thenCompose(reader ->
                         Async.on(loop, () -> read.apply(reader)).whenComplete((found, failure) -> reader.close()))
                 .whenComplete((found, failure) -> memory.close());

@@ -1,0 +1,95 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.stream.ArchiveStatus;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times out. It then
+ * releases its memory, so that an outage of the store does not block other reads. Its downloads are charged to the archive's budget.
+ *
+ * <p>Thread safety: an instance opens one reader, from any thread. Its state is confined to the loop.
+ */
+public final class ReaderOpening {
+    private static final Duration SLOW_SEARCH = Duration.ofMillis(500);
+
+    private final LogStream stream;
+    private final ReaderOptions options;
+    private final Reservation memory;
+    private final Supplier<CompletableFuture<Boolean>> reserve;
+    private final Loop loop;
+    private boolean searching = true;
+    private boolean released;
+
+    /** @param reserve waits until {@code memory} has the size of a reader, and completes with false if that takes too long */
+    public ReaderOpening(
+            LogStream stream,
+            ReaderOptions options,
+            Reservation memory,
+            Supplier<CompletableFuture<Boolean>> reserve,
+            Loop loop) {
+        this.stream = stream;
+        this.options = options;
+        this.memory = memory;
+        this.reserve = reserve;
+        this.loop = loop;
+    }
+
+    /**
+     * Reserves the memory, and opens a reader at {@code start} with {@code opener}. The caller must release the memory, also after a failure.
+     * Fails with Throttled if no memory becomes free.
+     */
+    public CompletableFuture<StreamReader> open(StartPosition start, Supplier<CompletableFuture<StreamReader>> opener) {
+        return withMemory(isSearch(start) ? () -> search(opener.get()) : opener);
+    }
+
+    private static boolean isSearch(StartPosition start) {
+        return switch (start.kind()) {
+            case TIME, EVENT_TIME, TXID, EXACT_TXID -> true;
+            default -> false;
+        };
+    }
+
+    private CompletableFuture<StreamReader> withMemory(Supplier<CompletableFuture<StreamReader>> opener) {
+        return reserve.get()
+                .thenCompose(granted -> granted ? opener.get() : CompletableFuture.failedFuture(memory.rejection()));
+    }
+
+    private CompletableFuture<StreamReader> search(CompletableFuture<StreamReader> opening) {
+        return Async.on(loop, () -> {
+            Loop.Timer timer = loop.schedule(SLOW_SEARCH.toNanos(), this::releaseIfEvicted);
+            return loop.<StreamReader>adopt(opening)
+                    .whenComplete((reader, failure) -> {
+                        timer.cancel();
+                        searching = false;
+                    })
+                    .thenCompose(reader -> released ? reopen(reader) : loop.completed(reader));
+        });
+    }
+
+    /** If the stream cannot be described, the search keeps its memory. */
+    private void releaseIfEvicted() {
+        Futures.whenDone(stream.describe(), loop, (info, failure) -> {
+            ArchiveStatus archive = info == null ? null : info.archive();
+            if (searching && archive != null && archive.evictedBytes() > 0) {
+                released = true;
+                memory.release();
+            }
+        });
+    }
+
+    private CompletableFuture<StreamReader> reopen(StreamReader unreserved) {
+        StartPosition found = StartPosition.offset(unreserved.offset());
+        unreserved.close();
+        return withMemory(() -> TailWait.openReader(stream, found, options, loop));
+    }
+}
