@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Offsets that no bookie has were either truncated or lost. Bookies delete ledgers late and in any order, so older
  * ledgers can outlive a truncation. Missing offsets count as truncated if a start marker or a trim proves that. They also
- * do if too few bookies are missing to lose a record, and if each older ledger has a reason to linger. Otherwise they
- * count as lost, and the segments on both sides are kept.
+ * do if too few bookies are missing to lose a record, and if each older ledger has a reason to linger. Otherwise, and always in
+ * an archived stream, they count as lost, and the segments on both sides are kept.
  *
  * @param links the ended segments of the stream, in order
  * @param head the head of the stream
@@ -83,11 +83,11 @@ record ChainPlan(
      * What the archive says about the stream.
      *
      * @param head a lower bound of the head
-     * @param copiedEnd up to this offset, the archive would have recorded a truncation, so records that are missing after {@code head} are lost
+     * @param mayLackCopies whether missing records may have been evicted to objects that the store lacks, so that only a recorded truncation explains them
      * @param sealedOffset where the stream was sealed, or -1
      */
-    record Archived(long head, long copiedEnd, long sealedOffset) {
-        static final Archived NOTHING = new Archived(0, 0, -1);
+    record Archived(long head, boolean mayLackCopies, long sealedOffset) {
+        static final Archived NOTHING = new Archived(0, false, -1);
     }
 
     /**
@@ -299,7 +299,7 @@ record ChainPlan(
 
         /** Decides whether records before {@code offset} are missing because of a truncation, or are lost. */
         private void explain(long offset, boolean mayBeDeleted, String loss) {
-            if (offset <= evidence.archived().copiedEnd()) {
+            if (evidence.archived().mayLackCopies()) {
                 losses.add(loss + "; the archive has no usable copy");
             } else if (mayBeDeleted && !hasLiveRecords && !evidence.mayLackRecords()) {
                 truncate(offset);

@@ -30,4 +30,12 @@ public record LedgerOutcome(
 
     /** The stream rejects writers until a later run has reconciled it. */
     public static final String HELD = "held";
+
+    /** Names what the row is about, for a message. */
+    public String subject() {
+        String owner = !stream.isEmpty()
+                ? "stream " + stream
+                : namespace.isEmpty() ? "an unknown stream" : "namespace " + namespace;
+        return ledger.isEmpty() ? owner : owner + ", ledger " + ledger;
+    }
 }

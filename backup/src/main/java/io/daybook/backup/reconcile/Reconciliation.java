@@ -253,11 +253,11 @@ public final class Reconciliation {
         return new RestoreGuard(store)
                 .isReconciling(loop)
                 .thenCompose(reconciling -> Async.forEach(loop, paths, 1, path -> {
-                    RestoredArchive archive = new RestoredArchive(context, new NamespaceLayout(path), findings);
+                    RestoredArchive archive =
+                            new RestoredArchive(context, new NamespaceLayout(path), reconciling, findings);
                     archives.put(path, archive);
                     return archive.open(archiveConfig, unlisted, reporter)
-                            .thenCompose(done ->
-                                    archive.findNewerStreams(byStream.keySet(), reconciling, this::addUnlisted));
+                            .thenCompose(done -> archive.findNewerStreams(byStream.keySet(), this::addUnlisted));
                 }));
     }
 

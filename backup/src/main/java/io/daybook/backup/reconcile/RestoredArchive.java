@@ -6,6 +6,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.ObjectStoreException;
+import io.daybook.ledger.metadata.LedgerIdGenerator;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.metadata.NamespaceLayout;
@@ -37,13 +38,17 @@ final class RestoredArchive implements AutoCloseable {
     private final ReconciliationContext context;
     private final NamespaceLayout layout;
     private final Findings findings;
+    private final boolean reconciling;
     private final Loop loop;
     private final Set<StreamId> streams = new LinkedHashSet<>();
     private @Nullable Archive archive;
     private @Nullable String failure;
     private boolean readOnly;
+    private long firstFreeLedger;
 
-    RestoredArchive(ReconciliationContext context, NamespaceLayout layout, Findings findings) {
+    /** @param reconciling whether the restore is unfinished */
+    RestoredArchive(ReconciliationContext context, NamespaceLayout layout, boolean reconciling, Findings findings) {
+        this.reconciling = reconciling;
         this.context = context;
         this.layout = layout;
         this.findings = findings;
@@ -76,12 +81,8 @@ final class RestoredArchive implements AutoCloseable {
                 && (!readOnly || RestoreMutations.isHeld(stream));
     }
 
-    /**
-     * Finds the streams that only the archive has, and passes the start of their newest segments to {@code found}.
-     *
-     * @param reconciling whether the restore is unfinished
-     */
-    Promise<Void> findNewerStreams(Set<Long> onBookies, boolean reconciling, BiConsumer<Label, BatchHeader> found) {
+    /** Finds the streams that only the archive has, and passes the start of their newest segments to {@code found}. */
+    Promise<Void> findNewerStreams(Set<Long> onBookies, BiConsumer<Label, BatchHeader> found) {
         return Async.forEachWhile(
                         loop,
                         streams,
@@ -130,7 +131,8 @@ final class RestoredArchive implements AutoCloseable {
                             "its location is unknown, so run 'daybook archive init' with it",
                             null))
                     : StreamCopies.read(archive, stream.id(), garbage);
-            return read.thenCompose(reconciliation)
+            return read.thenCompose(copies ->
+                            skipLedgerIds(copies.highestLedger()).thenCompose(skipped -> reconciliation.apply(copies)))
                     .recoverWith(
                             ObjectStoreException.class,
                             cause -> fail(cause).thenCompose(noted -> reconcile(stream, reconciliation)));
@@ -147,6 +149,15 @@ final class RestoredArchive implements AutoCloseable {
                             "the archive may have records of it, and cannot be read"));
         }
         return loop.completed(null);
+    }
+
+    /** An earlier restore of the same backup may have issued ids that no bookie has any more, but that still identify evicted segments. */
+    private Promise<Void> skipLedgerIds(long highest) {
+        return highest < firstFreeLedger || !reconciling || context.options().dryRun()
+                ? loop.completed(null)
+                : new LedgerIdGenerator(context.store(), context.store().cluster())
+                        .advancePast(highest, loop)
+                        .thenAccept(firstFree -> firstFreeLedger = firstFree);
     }
 
     /** The segments of earlier releases name no namespace. */

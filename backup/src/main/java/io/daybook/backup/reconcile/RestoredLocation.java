@@ -51,6 +51,7 @@ final class RestoredLocation {
                 .forEach(label -> ledgers.add(label.ledger()));
         context.probe().clearDoubts();
         return features.archiveLocation()
+                .thenCompose(this::markIfRequested)
                 .thenCompose(stored -> addListedLedgers()
                         .thenCompose(done -> Async.forEach(loop, ledgers, 1, this::read))
                         .thenCompose(done -> {
@@ -67,6 +68,17 @@ final class RestoredLocation {
                                     : features.enable(List.of(StreamFeature.ARCHIVE.stored()))
                                             .thenCompose(enabled -> features.setArchiveLocation(stored, chosen));
                         }));
+    }
+
+    /** The request must also hold if the location turns out to be uncertain. */
+    private Promise<ArchiveLocation> markIfRequested(ArchiveLocation stored) {
+        return !context.options().archiveReadOnly()
+                        || context.options().dryRun()
+                        || stored.getUri().isEmpty()
+                        || stored.getReadOnly()
+                ? loop.completed(stored)
+                : features.setArchiveLocation(
+                        stored, stored.toBuilder().setReadOnly(true).build());
     }
 
     private boolean awaitsBookies() {

@@ -37,6 +37,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,9 @@ final class StreamCopies {
     private final Set<LedgerId> evicted = new HashSet<>();
     private @Nullable StreamRecord info;
     private long head;
+
+    /** Whether the bookies have a ledger of the stream that they have not begun to delete. */
+    private boolean hasLedger;
 
     /** Whether the archive may have records or a head that could not be read. */
     private boolean uncertain;
@@ -151,6 +155,11 @@ final class StreamCopies {
         return List.copyOf(labels.values());
     }
 
+    /** Returns the highest ledger id in a copy, or -1. */
+    long highestLedger() {
+        return complete.isEmpty() ? -1 : complete.lastKey().value();
+    }
+
     boolean hasCopy(LedgerId ledger) {
         return complete.containsKey(ledger);
     }
@@ -163,7 +172,7 @@ final class StreamCopies {
     // ---- examining
 
     /** Examines a segment in both places, and decides which of them it keeps. */
-    Promise<FoundSegment> examine(StreamMetadata stream, LedgerRebuild rebuild) {
+    Promise<FoundSegment> examine(StreamMetadata stream, LedgerRebuild rebuild, BooleanSupplier bookiesMissing) {
         SegmentInfo listed = rebuild.listed();
         LedgerId ledger = rebuild.id();
         usable.remove(ledger);
@@ -184,7 +193,10 @@ final class StreamCopies {
                     ? loop.completed(FoundSegment.ofEnded(listed, true, null, true))
                     : examineWithoutCopy(stream, listed, rebuild);
         }
-        return rebuild.examine().thenCompose(local -> choose(copies, local));
+        return rebuild.examine().thenCompose(local -> {
+            hasLedger |= local.isPresent() && !local.depleted();
+            return choose(copies, local, bookiesMissing.getAsBoolean());
+        });
     }
 
     /** The ledger of an evicted segment whose copy is unusable may not have been deleted yet. */
@@ -210,14 +222,14 @@ final class StreamCopies {
     }
 
     /** Takes the first of the {@code copies} that shows no damage. */
-    private Promise<FoundSegment> choose(List<SegmentInfo> copies, FoundSegment local) {
+    private Promise<FoundSegment> choose(List<SegmentInfo> copies, FoundSegment local, boolean bookiesMissing) {
         if (copies.isEmpty()) {
             return loop.completed(local);
         }
         SegmentInfo copy = copies.get(0);
         List<SegmentInfo> others = copies.subList(1, copies.size());
         if (local.isIntact() && local.ends().get(0).entry() > copy.lastEntry()) {
-            return choose(others, local);
+            return choose(others, local, bookiesMissing);
         }
         // Only closed segments are copied, so a copy proves where its ledger ends.
         End end = local.ends().stream()
@@ -234,10 +246,12 @@ final class StreamCopies {
         }
         // A copy is read back before anything else with its records becomes garbage.
         Archive source = archive;
-        Promise<Void> verified = source != null && (local.isPresent() || !others.isEmpty())
-                ? source.readIndex(id, name(copy))
-                        .thenCompose(index -> source.verify(index, bytes -> loop.completed(null)))
-                : loop.completed(null);
+        boolean replacesOthers = local.listed() == null && copy.lineage().version() > 0;
+        Promise<Void> verified =
+                source != null && (local.isPresent() || bookiesMissing || replacesOthers || !others.isEmpty())
+                        ? source.readIndex(id, name(copy))
+                                .thenCompose(index -> source.verify(index, bytes -> loop.completed(null)))
+                        : loop.completed(null);
         return verified.thenCompose(done -> describe(copy, local.listed()))
                 .thenApply(found -> {
                     usable.put(local.ledger(), copy);
@@ -249,7 +263,7 @@ final class StreamCopies {
                         throw failure;
                     }
                     damaged.add(name(copy));
-                    return choose(others, local);
+                    return choose(others, local, bookiesMissing);
                 });
     }
 
@@ -283,21 +297,14 @@ final class StreamCopies {
     // ---- results
 
     ChainPlan.Archived evidence(StreamMetadata stream) {
-        // The copies of a deleted stream are purged in any order, and its info last.
-        long copiedEnd = isDeleted()
-                ? 0
-                : uncertain || !damaged.isEmpty()
-                        ? Long.MAX_VALUE
-                        : !hasObjects()
-                                ? 0
-                                : Stream.concat(
-                                                all(),
-                                                stream.segments().stream().filter(SegmentInfo::evicted))
-                                        .mapToLong(SegmentInfo::endOffset)
-                                        .max()
-                                        .orElse(0);
+        // The copies of a deleted stream are purged in any order, and its info last. An incomplete copy of the bucket
+        // can also have no object
+        // of a stream, so the absence of the stream's ledgers must confirm the deletion.
+        boolean purged =
+                !hasObjects() && !hasLedger && !stream.segments().stream().allMatch(SegmentInfo::evicted);
+        boolean mayLackCopies = archive == null ? uncertain : !isDeleted() && !purged;
         return new ChainPlan.Archived(
-                head, copiedEnd, info != null && info.hasSealedOffset() ? info.getSealedOffset() : -1);
+                head, mayLackCopies, info != null && info.hasSealedOffset() ? info.getSealedOffset() : -1);
     }
 
     /** Returns an examined segment with the places that have it. */
@@ -320,7 +327,7 @@ final class StreamCopies {
 
     /**
      * Returns what changes in the stream besides its segments. The copies of ledgers that are left out stay unlisted, and so are never deleted.
-     * After a loss, the same holds for all copies with retained offsets.
+     * After a loss, the same holds for all copies with retained offsets, and if the store has no object of the stream, for all of them.
      */
     RestoreMutations.Archiving changes(StreamMetadata stream, ChainPlan plan) {
         Set<LedgerId> decided = new HashSet<>(plan.unused().keySet());
@@ -336,7 +343,8 @@ final class StreamCopies {
                 && all().noneMatch(copy -> name(copy).equals(pending))) {
             disposable.put(pending, 0L);
         }
-        Stream.concat(all(), stream.segments().stream().filter(segment -> segment.copy() != null))
+        boolean unseen = archive != null && !hasObjects();
+        Stream.concat(all(), stream.segments().stream().filter(segment -> segment.copy() != null && !unseen))
                 .filter(copy ->
                         decided.contains(copy.ledger()) && (plan.losses().isEmpty() || copy.endOffset() <= plan.head()))
                 .forEach(copy -> disposable.put(name(copy), copy.endOffset()));

@@ -229,7 +229,12 @@ final class StreamReconciliation {
                 loop,
                 ids,
                 PARALLELISM,
-                id -> copies.examine(stream, ledger(id)).thenAccept(segment -> found.put(id, segment)));
+                id -> copies.examine(stream, ledger(id), this::acceptsMissingBookies)
+                        .thenAccept(segment -> found.put(id, segment)));
+    }
+
+    private boolean acceptsMissingBookies() {
+        return probe.doubt() != null && context.options().acceptDataLoss();
     }
 
     /** A plan is final when all ledgers that a writer could still append to were fenced before they were examined. */

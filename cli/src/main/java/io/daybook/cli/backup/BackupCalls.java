@@ -131,12 +131,7 @@ public final class BackupCalls {
         try (RepairAccess access = connection.retryingRepairs()) {
             reconcile(connection, reconciliation(connection, access, List.of(), settings), options).outcomes().stream()
                     .filter(row -> !row.stream().isEmpty() || !row.namespace().isEmpty())
-                    .forEach(row -> System.err.printf(
-                            "stream %s%s: %s: %s%n",
-                            row.stream(),
-                            row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
-                            row.outcome(),
-                            row.reason()));
+                    .forEach(row -> System.err.printf("%s: %s: %s%n", row.subject(), row.outcome(), row.reason()));
         }
     }
 

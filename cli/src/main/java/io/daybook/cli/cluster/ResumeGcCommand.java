@@ -89,12 +89,7 @@ final class ResumeGcCommand extends ConnectedCommand {
 
     /** Fails if ledgers or archived segments outside the streams hold the only copies of records, unless {@code --accept-data-loss} is given. */
     private void verifyStreams(Findings findings) {
-        findings.needed()
-                .forEach(row -> System.err.printf(
-                        "%s%s: %s%n",
-                        row.stream().isEmpty() ? "an unknown stream" : "stream " + row.stream(),
-                        row.ledger().isEmpty() ? "" : ", ledger " + row.ledger(),
-                        row.reason()));
+        findings.needed().forEach(row -> System.err.printf("%s: %s%n", row.subject(), row.reason()));
         if (!findings.needed().isEmpty() && !acceptDataLoss) {
             throw new CommandFailure(
                     ExitCode.REFUSED,

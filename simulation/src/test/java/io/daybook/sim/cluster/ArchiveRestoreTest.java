@@ -31,6 +31,7 @@ import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.ArchiveIndex;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -224,7 +225,7 @@ class ArchiveRestoreTest {
 
     @Test
     @Tag("soak")
-    void goesOnWithoutALostArchiveAndDeletesNoneOfItsCopies() {
+    void continuesWithoutALostArchiveAndDeletesNoneOfItsCopies() {
         init(ArchiveSetup.Mode.KEEP);
         create("s", EVICTING, 2);
         runUntil(() -> metadata("s").segments().get(0).evicted());
@@ -309,6 +310,124 @@ class ArchiveRestoreTest {
         release(accepting(false));
 
         assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void holdsStreamsWhileACopyOfTheBucketIsIncomplete() {
+        init(ArchiveSetup.Mode.KEEP);
+        List<String> names = List.of("absent", "sealed", "behind");
+        names.forEach(name -> create(name, EVICTING, 2));
+        world.await(client.namespace().seal("sealed"));
+        awaitEviction("sealed", 2);
+        awaitEviction("behind", 1);
+        Runnable loss = backUp(false);
+        List<String> arrived =
+                store.keys(ArchiveFormat.streamPrefix(metadata("behind").id()));
+        append("behind", 2);
+        awaitEviction("behind", 3);
+        loss.run();
+
+        Map<String, byte[]> late = store.keys(ArchiveFormat.STREAMS).stream()
+                .filter(key -> !arrived.contains(key))
+                .collect(Collectors.toMap(key -> key, store::read));
+        late.keySet().forEach(store::remove);
+        assertThat(held(tool.reconcile(PLAIN))).containsExactlyInAnyOrderElementsOf(names);
+        late.forEach(store::write);
+        release(PLAIN);
+
+        assertThat(read("absent")).containsExactly(0L, 1L);
+        assertThat(read("sealed")).containsExactly(0L, 1L);
+        assertThat(read("behind")).containsExactly(0L, 1L, 2L, 3L);
+    }
+
+    @Test
+    @Tag("soak")
+    void findsTheCopiesOfAStreamWithoutItsInfo() {
+        create("s", ArchivePolicy.OFF, 2);
+        Runnable loss = backUp(false);
+        init(ArchiveSetup.Mode.KEEP);
+        setPolicy("s", EVICTING);
+        awaitEviction("s", 1);
+        String info = ArchiveFormat.infoKey(metadata("s").id());
+        loss.run();
+
+        store.remove(info);
+        release(PLAIN);
+
+        assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    @Tag("soak")
+    void deletesNoObjectUntilGarbageCollectionIsResumed() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 2);
+        runUntil(() -> metadata("s").segments().get(1).copy() != null);
+        world.await(client.namespace().truncate("s", StartPosition.offset(1)));
+        store.denied(true);
+        backUp(false).run();
+        store.heal();
+
+        release(PLAIN);
+        world.runFor(Duration.ofMinutes(5));
+        assertThat(copies("s")).hasSize(2);
+
+        resume();
+        runUntil(() -> copies("s").size() == 1);
+    }
+
+    @Test
+    @Tag("soak")
+    void staysReadOnlyOnRequest() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 1);
+        backUp(false).run();
+
+        release(new RestoreOptions(Map.of(), List.of(), List.of(), Duration.ZERO, false, false, false, false, true));
+        resume();
+
+        runUntil(() -> metadata("s").stored().getArchive().getFailure().contains("read-only"));
+    }
+
+    @Test
+    @Tag("soak")
+    void ignoresTheHeadInACopyOfAnEarlierGeneration() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 2);
+        runUntil(() -> metadata("s").segments().get(1).copy() != null);
+        String key = key("s", 1, ArchiveFormat.INDEX);
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        backUp(false).run();
+
+        // The other cluster has truncated the stream before it made this copy.
+        ArchiveIndex index = ArchiveFormat.decode(key, store.read(key), ArchiveIndex.parser());
+        store.write(key, ArchiveFormat.encode(index.toBuilder().setHead(1).build()));
+        release(PLAIN);
+
+        assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    @Tag("soak")
+    void issuesNoLedgerIdThatAnEvictedSegmentHas() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 0);
+        Runnable loss = backUp(false);
+        loss.run();
+        release(PLAIN);
+        resume();
+        append("s", 2);
+        runUntil(() -> copies("s").size() == 2);
+
+        loss.run();
+        wipeBookies();
+        release(accepting(false));
+        append("s", 1);
+
+        assertThat(metadata("s").segments())
+                .extracting(SegmentInfo::ledger)
+                .hasSize(3)
+                .isSorted();
     }
 
     private void init(ArchiveSetup.Mode mode) {
