@@ -154,7 +154,8 @@ public final class RecordDeletion {
     }
 
     /**
-     * Fails with Invalid if the archive has an intact copy of a segment, which must then not be given up.
+     * Fails with Invalid if the archive has an intact copy of a whole segment, which must then not be given up. After a restore with a loss, a
+     * segment can be longer than its ledger, and so than its copy.
      *
      * @hidden
      */
@@ -163,13 +164,21 @@ public final class RecordDeletion {
             StreamMetadata stream, long seq, @Nullable Archive archive, Loop loop) {
         SegmentInfo segment = stream.segment(seq);
         String copy = segment != null && ArchiveState.isRetained(stream, segment) ? segment.copy() : null;
-        if (copy == null || archive == null) {
+        if (segment == null || copy == null || archive == null) {
             return loop.completed(null);
         }
         return loop.adopt(Async.on(
                         archive.loop(),
                         () -> archive.isIntact(
-                                stream.id(), copy, bytes -> archive.loop().completed(null))))
+                                        stream.id(),
+                                        copy,
+                                        bytes -> archive.loop().completed(null))
+                                .thenCompose(intact -> intact
+                                        ? archive.readIndex(stream.id(), copy)
+                                                .thenApply(index -> index.getBlocks(index.getBlocksCount() - 1)
+                                                                .getEndOffset()
+                                                        >= segment.endOffset())
+                                        : archive.loop().completed(false))))
                 .recover(ObjectStoreException.class, failure -> {
                     throw new StreamException.Unavailable(
                             Outcome.NOT_APPLIED,

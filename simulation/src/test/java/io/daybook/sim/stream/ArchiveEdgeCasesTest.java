@@ -1,6 +1,7 @@
 package io.daybook.sim.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.stream.ArchivePolicy;
@@ -9,6 +10,9 @@ import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.proto.ArchiveIndex;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -129,6 +133,22 @@ class ArchiveEdgeCasesTest extends ArchiveFixture {
         segments(6);
         run(10);
         assertSettlesWithCopies(6);
+    }
+
+    @Test
+    void forceClosesASegmentThatIsLongerThanItsIntactCopy() {
+        create(CONFIG);
+        segments(2);
+        run(1);
+        assertThatThrownBy(() -> world.await(stream.forceClose(1))).hasMessageContaining("intact copy");
+
+        String key = key(0, "index");
+        ArchiveIndex.Builder index = ArchiveFormat.decode(key, store.read(key), ArchiveIndex.parser()).toBuilder();
+        index.getBlocksBuilder(0).setEndOffset(2);
+        store.write(key, ArchiveFormat.encode(index.build()));
+        world.await(stream.forceClose(1));
+
+        assertThat(metadata().segments().get(0).state()).isEqualTo(SegmentInfo.State.LOST);
     }
 
     @Test

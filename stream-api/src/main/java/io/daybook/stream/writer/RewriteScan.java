@@ -74,7 +74,8 @@ public final class RewriteScan {
                 .thenRun(() -> {
                     if (wanted.getAsBoolean() && position.get() != segment.endOffset()) {
                         throw new StreamException.DataLost(
-                                "the records of %s end at offset %d".formatted(segment, position.get()));
+                                "the records of %s end at offset %d; append the current values of its keys again, and give it up with 'daybook stream force-close'"
+                                        .formatted(segment, position.get()));
                     }
                 });
     }
