@@ -87,12 +87,13 @@ public record CommandOutcome(int code, byte[] out, String err) {
 
     /**
      * Returns the lines on standard error, without those that depend on timing: progress reports, and the log of
-     * embedded bookies, which share this JVM's standard error.
+     * embedded bookies and janitors, which share this JVM's standard error.
      */
     private List<String> messages() {
         return err.lines()
                 .filter(line -> !line.matches(".*: [\\d,]+ of [\\d,]+ .*/s.*"))
                 .filter(line -> !line.matches("\\S+Z \\w+ +\\[b\\d+-.*"))
+                .filter(line -> !line.matches("\\S+Z \\w+ +\\[\\S+] Archiver: .*"))
                 .toList();
     }
 

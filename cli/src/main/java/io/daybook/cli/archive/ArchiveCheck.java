@@ -66,7 +66,7 @@ final class ArchiveCheck extends ConnectedCommand {
     @Option(
             names = "--delete-unlisted",
             description =
-                    "delete unlisted objects; those of an unknown stream, or with offsets that a stream has lost, need --id")
+                    "delete unlisted objects; those of an unknown stream, or with offsets of which the stream has no intact copy, need --id")
     private boolean deleteUnlisted;
 
     @Mixin
@@ -144,7 +144,8 @@ final class ArchiveCheck extends ConnectedCommand {
             StreamId stream = ArchiveCatalog.streamOf(item.key());
             if (stream != null) {
                 streams.add(stream);
-            } else if (!item.key().startsWith(ArchiveFormat.GENERATIONS)) {
+            } else if (!item.key().startsWith(ArchiveFormat.GENERATIONS)
+                    && !item.key().equals(ArchiveFormat.NAMESPACE)) {
                 print(new Finding(
                         "foreign", null, item.key(), item.bytes() + " bytes", "kept, because it belongs to no stream"));
             }

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,7 @@ record ObjectAudit(
             // A worker deletes all objects of a deleted stream.
             return new ObjectAudit(after, List.of(), null, List.of());
         }
-        Map<String, String> risks = after == null ? Map.of() : risks(after, copies, problems.keySet());
+        Map<String, String> risks = after == null ? Map.of() : risks(session, after, copies);
         if (after != null) {
             sizes.remove(ArchiveFormat.infoKey(id));
             Stream.of(Objects.requireNonNullElse(before, after), after)
@@ -124,7 +125,15 @@ record ObjectAudit(
         }
     }
 
-    private static Map<String, String> risks(StreamMetadata stream, ArchiveCatalog.Copies copies, Set<String> damaged) {
+    private static Map<String, String> risks(
+            ArchiveSession session, StreamMetadata stream, ArchiveCatalog.Copies copies) {
+        Archive archive = session.archive();
+        Set<String> listed = ArchiveState.listedCopies(stream);
+        Map<String, Boolean> verified = new TreeMap<>();
+        Predicate<String> isIntact = copy -> verified.computeIfAbsent(
+                copy,
+                first -> session.await(() -> archive.isIntact(
+                        stream.id(), copy, bytes -> archive.loop().completed(null))));
         Map<String, String> risks = new TreeMap<>();
         copies.damaged()
                 .keySet()
@@ -133,26 +142,27 @@ record ObjectAudit(
                         "its index is damaged, so its offsets are unknown"));
         copies.valid().stream()
                 .map(ArchiveCatalog.Copy::segment)
-                .filter(copy -> !isRedundant(copy, stream, damaged))
+                .filter(copy -> !listed.contains(copy.copy()) && !isRedundant(copy, stream, isIntact))
                 .forEach(copy -> risks.put(
                         ArchiveFormat.copyPrefix(stream.id(), Objects.requireNonNull(copy.copy())),
-                        "the stream may have lost its offsets %d to %d"
+                        "the stream lists no intact copy of its offsets %d to %d"
                                 .formatted(copy.startOffset(), copy.endOffset() - 1)));
         return risks;
     }
 
-    /** Returns whether the records of a copy are truncated, or whether the stream has the same segment or its replacement. */
-    private static boolean isRedundant(SegmentInfo copy, StreamMetadata stream, Set<String> damaged) {
+    /** Returns whether the records of a copy are truncated, or whether the stream has an intact copy of the same segment or of its replacement. */
+    private static boolean isRedundant(SegmentInfo copy, StreamMetadata stream, Predicate<String> isIntact) {
         if (copy.endOffset() <= stream.head()) {
             return true;
         }
         SegmentInfo listed = stream.covering(copy.seq());
         return listed != null
                 && listed.state() == SegmentInfo.State.CLOSED
-                && (listed.copy() == null || !damaged.contains(listed.copy()))
                 && listed.startOffset() <= Math.max(stream.head(), copy.startOffset())
                 && listed.endOffset() >= copy.endOffset()
                 && (listed.ledger().equals(copy.ledger())
-                        || listed.lineage().version() > copy.lineage().version());
+                        || listed.lineage().version() > copy.lineage().version())
+                && listed.copy() != null
+                && isIntact.test(listed.copy());
     }
 }

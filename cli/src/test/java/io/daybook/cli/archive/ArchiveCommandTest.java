@@ -204,6 +204,43 @@ class ArchiveCommandTest {
     }
 
     @Test
+    void keepsADuplicateOfADamagedCopy() throws IOException {
+        Path original = copyAt(fill("duplicated", ArchivePolicy.ON.withKeepLocal(Duration.ZERO)), 0);
+        Path duplicate = unlistedCopy(original, "aa", 2);
+        Files.write(original.resolve("0"), new byte[(int) Files.size(duplicate)]);
+
+        assertThat(ok(run("archive check duplicated --delete-unlisted --yes"))).contains("no intact copy");
+        assertThat(duplicate).exists();
+    }
+
+    @Test
+    void knowsTheNamespaceObject() throws IOException {
+        ok(run("stream defaults --retention-age 3650d"));
+        Awaiting.until("the defaults are archived", () -> Files.exists(root.resolve(ArchiveFormat.NAMESPACE)));
+        Path foreign = Files.writeString(root.resolve("notes"), "x");
+
+        assertThat(run("archive check").lines())
+                .filteredOn(line -> line.startsWith("foreign"))
+                .singleElement()
+                .asString()
+                .contains("notes");
+        Files.delete(foreign);
+    }
+
+    @Test
+    void warnsIfACompactedCopyIsIncomplete() throws IOException {
+        Path data = unlistedCopy(copyAt(snapshot("s"), 0), "aa", 2);
+        ArchiveIndex.Builder index = index(data.getParent()).toBuilder();
+        index.getSegmentBuilder().setVersion(1).setCompacted(true);
+        Files.write(data.resolveSibling("index"), ArchiveFormat.encode(index.build()));
+        Files.delete(data);
+
+        CommandOutcome read = offline("read s");
+        assertThat(problems(read)).isEqualTo("0 1 2 3 4 5");
+        assertThat(read.err()).contains("deleted keys");
+    }
+
+    @Test
     void changesNothingAfterATakeover() throws IOException {
         Path generation = Files.writeString(root.resolve("generations/2-ab"), "newer");
         try {
