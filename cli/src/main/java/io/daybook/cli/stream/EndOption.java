@@ -4,13 +4,13 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.CompactionState;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -85,9 +85,9 @@ final class EndOption {
      * for which compaction may have removed those in the holes, so that no key is missing.
      */
     long afterHoles(LogStream stream, long limit) {
-        CompactionStatus compaction =
-                isGiven() ? null : stream.describe().join().compaction();
-        return compaction == null ? limit : Math.max(limit, compaction.passEnd());
+        return isGiven()
+                ? limit
+                : CompactionState.endAfterHoles(stream.describe().join(), limit);
     }
 
     private static long offsetOf(StartPosition position, LogStream stream) {

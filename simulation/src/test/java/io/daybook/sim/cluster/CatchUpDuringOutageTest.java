@@ -17,8 +17,10 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.Codec;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -29,6 +31,7 @@ import io.daybook.stream.reader.ReaderConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -120,6 +123,23 @@ class CatchUpDuringOutageTest {
     void resumesInTheOpenSegmentWhenItsBookiesReturn(Route route) {
         append(20);
         resumeAfterLosingTheBookies(new Consumer(route));
+    }
+
+    @Test
+    void startsAReadToTheTailAtATxidDuringTheOutage() {
+        append(5);
+        Consumer inUse = new Consumer(Route.PROXY);
+        inUse.readUntil(tail);
+        world.metadata().outage(true);
+
+        StreamService service = Objects.requireNonNull(cluster.proxies().get(0).service());
+        FollowQuery query = new FollowQuery(
+                StartPosition.txid(0), ReaderOptions.skipping(Gap.Reason.REMOVED), 1, OptionalLong.empty(), true);
+        ResponseMemory memory = new ResponseMemory(service.memory().responses().newReservation(), record -> 0);
+        LiveReader reader =
+                world.await(service.reads().follow(Caller.unrestricted("test"), StreamRef.named("s"), query, memory));
+
+        assertThat(world.await(reader.next()).records()).hasSize(1);
     }
 
     private void resumeAfterLosingTheBookies(Consumer consumer) {

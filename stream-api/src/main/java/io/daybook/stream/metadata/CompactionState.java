@@ -5,6 +5,7 @@ import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.metadata.proto.CompactionRecord;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -35,6 +36,12 @@ public final class CompactionState {
     /** Returns whether the search for {@code start} can skip holes, which the reader then does not report. */
     public static boolean canSkipHoles(StartPosition start) {
         return start.kind() == Kind.TIME || start.kind() == Kind.TXID || start.kind() == Kind.EVENT_TIME;
+    }
+
+    /** Extends a read that has skipped holes on its way to {@code end} to the records that may have caused them, so that no key is missing. */
+    public static long endAfterHoles(StreamInfo stream, long end) {
+        CompactionStatus compaction = stream.compaction();
+        return compaction == null ? end : Math.max(end, compaction.passEnd());
     }
 
     /** Returns the failure of a reader that does not accept holes. */

@@ -1,7 +1,6 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.owned.SharedTails;
-import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
@@ -56,7 +55,12 @@ public final class LiveReader implements AutoCloseable {
         if (until == untilMax || !CompactionState.canSkipHoles(start)) {
             return CompletableFuture.completedFuture(this);
         }
-        return includeNewerRecords().thenApply(extended -> this);
+        // The search has used the cache, so the cache knows of any holes. Other streams stay readable without the
+        // metadata store.
+        return stream.describe()
+                .thenCompose(info -> info.compaction() == null
+                        ? CompletableFuture.completedFuture(this)
+                        : includeNewerRecords().thenApply(extended -> this));
     }
 
     /** Returns an empty page that carries the current position of this reader. */
@@ -104,12 +108,9 @@ public final class LiveReader implements AutoCloseable {
                 : !records.gaps().isEmpty() || records.batches().stream().anyMatch(RecordFormat::isSparse);
     }
 
-    /** Extends the read to the records for which compaction may have removed those in the holes, so that no key is missing. */
     private CompletableFuture<Void> includeNewerRecords() {
         return describeUncached.get().thenAccept(info -> {
-            CompactionStatus compaction = info.compaction();
-            long extended = compaction == null ? until : Math.max(until, compaction.passEnd());
-            until = Math.min(untilMax, extended);
+            until = Math.min(untilMax, CompactionState.endAfterHoles(info, until));
             skippedOffsets = false;
         });
     }
