@@ -1,15 +1,19 @@
 package io.daybook.process;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.cli.connection.Connection;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.ArchiveStatus;
@@ -18,10 +22,13 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.WriterOptions;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,6 +51,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -59,6 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ArchiveKillTest {
     private static final String STREAM = "events";
+    private static final TopicPartition PARTITION = new TopicPartition(STREAM, 0);
     private static final int VALUE_BYTES = 3_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -73,12 +82,16 @@ class ArchiveKillTest {
     private SeaweedFs store;
     private KafkaProxyProcess proxy;
     private Daybook daybook;
+    private Connection connection;
+    private StreamId id;
     private String metadata;
     private Future<?> appends;
     private long ticks;
 
     /** Beyond this offset the load slows down, so that the workers catch up even on a busy machine. */
     private volatile long fastUntil;
+
+    private volatile long sealedOffset = Long.MAX_VALUE;
 
     @AfterEach
     void stop() throws Exception {
@@ -97,31 +110,33 @@ class ArchiveKillTest {
                         .withTxidMode(TxidMode.APPLICATION)
                         .withSegmentSizeMax(DataSize.kibibytes(512))
                         .withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO)));
+        id = daybook.describe(STREAM).id();
         LogWriter writer = daybook.openWriter(STREAM, WriterOptions.ORDERED);
         appends = load.scheduleWithFixedDelay(() -> append(writer), 0, 50, TimeUnit.MILLISECONDS);
         awaitEviction();
 
         store.kill();
-        long end = acknowledged.get();
         HttpFollower follower = new HttpFollower(STREAM, List.of(proxy.httpAddress()), 0);
         follower.follow();
         ExecutorService readers = Executors.newCachedThreadPool();
+        long peakBytes;
         try {
-            List<Future<?>> stalled =
-                    List.of(readers.submit(() -> readWithJava(end)), readers.submit(() -> readWithKafka(end)));
+            List<Future<?>> following =
+                    List.of(readers.submit(this::readWithJava), readers.submit(this::readWithKafka));
             awaitAppends();
             await(() -> status().failure() != null);
             assertThat(follower.count()).isZero();
             store.restart();
             awaitEviction();
-            killWorkersAndBookies();
-            for (Future<?> reader : stalled) {
-                reader.get();
-            }
+            peakBytes = killWorkersAndBookies();
             load.shutdown();
             assertThat(load.awaitTermination(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .isTrue();
             writer.seal();
+            sealedOffset = acknowledged.get();
+            for (Future<?> reader : following) {
+                reader.get();
+            }
             await(() -> status().localOffset() == acknowledged.get() && follower.count() == acknowledged.get());
             assertThat(follower.problem()).isEmpty();
         } finally {
@@ -134,9 +149,11 @@ class ArchiveKillTest {
             // The ledger of the system stream with the archive's location stays, and an unused one may.
             await(() -> ledgers.list().join().size() <= 3);
         }
-        await(() -> entryLogBytes() < tail * VALUE_BYTES / 10);
-        checkSeeks(readWithJava(tail));
-        readWithKafka(tail);
+        await(() -> entryLogBytes() < Math.min(peakBytes / 2, tail * VALUE_BYTES / 10));
+        checkSeeks(readWithJava());
+        readWithKafka();
+        Path backup = directory.resolve("metadata.backup");
+        run("cluster", "backup", backup.toString(), "--metadata", metadata);
 
         destroyCluster();
         assertThat(run("stream", "read", STREAM, "--archive", store.location("cluster"))
@@ -146,14 +163,32 @@ class ArchiveKillTest {
                 .isEqualTo(LongStream.range(0, tail)
                         .mapToObj(offset -> value(offset).hashCode())
                         .toList());
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path log : files.filter(Files::isRegularFile).toList()) {
-                assertThat(Files.readString(log)).doesNotContain(SeaweedFs.SECRET_KEY);
+        checkNoSecret(backup);
+    }
+
+    /** Searches the logs, ZooKeeper's files and a backup. */
+    private void checkNoSecret(Path backup) throws IOException {
+        try (Stream<Path> files = Stream.concat(Files.list(directory), Files.walk(directory.resolve("zookeeper")))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                byte[] content = file.equals(backup) ? decompress(backup) : Files.readAllBytes(file);
+                assertThat(new String(content, ISO_8859_1).contains(SeaweedFs.SECRET_KEY))
+                        .as("%s has the secret key", file)
+                        .isFalse();
             }
         }
     }
 
-    private void killWorkersAndBookies() throws Exception {
+    private static byte[] decompress(Path backup) throws IOException {
+        try (InputStream file = Files.newInputStream(backup)) {
+            file.skipNBytes("DYBACKUP".length() + 1);
+            return new GZIPInputStream(file).readAllBytes();
+        }
+    }
+
+    /** Returns the size of the entry logs while no worker runs. */
+    private long killWorkersAndBookies() throws Exception {
+        fastUntil = Long.MAX_VALUE;
+        Awaitility.await().pollInterval(Duration.ofMillis(5)).atMost(TIMEOUT).until(this::isCopying);
         servers.get("janitor").kill();
         proxy.process().kill();
         awaitAppends();
@@ -161,6 +196,7 @@ class ArchiveKillTest {
         servers.get("bookie-0").kill();
         startBookie(0).awaitReady();
         await(() -> entryLogBytes() > 500L * VALUE_BYTES);
+        long peakBytes = entryLogBytes();
         proxy.restart();
         startJanitor();
         awaitEviction();
@@ -170,6 +206,18 @@ class ArchiveKillTest {
             startBookie(bookie).awaitReady();
         }
         awaitEviction();
+        return peakBytes;
+    }
+
+    private boolean isCopying() {
+        StreamNodes nodes = new StreamNodes(connection.store(), NamespaceLayout.of("/daybook", "default"));
+        return !nodes.readLinearizable(id, connection.loop())
+                .join()
+                .value()
+                .stored()
+                .getArchive()
+                .getPendingCopy()
+                .isEmpty();
     }
 
     // ---- records
@@ -193,12 +241,15 @@ class ArchiveKillTest {
     }
 
     /** Returns the timestamps. */
-    private List<Long> readWithJava(long end) {
+    private List<Long> readWithJava() {
         List<Long> timestamps = new ArrayList<>();
         try (LogReader reader = daybook.openReader(STREAM)) {
-            while (timestamps.size() < end) {
+            while (timestamps.size() < sealedOffset) {
                 try {
                     ReadRecord record = reader.next();
+                    if (record == null) {
+                        break;
+                    }
                     assertThat(new String(record.value(), UTF_8)).isEqualTo(value(timestamps.size()));
                     timestamps.add(record.timestamp());
                 } catch (StreamException.ReadStalled stalled) {
@@ -206,19 +257,16 @@ class ArchiveKillTest {
                 }
             }
         }
+        assertThat(timestamps).hasSize((int) acknowledged.get());
         return timestamps;
     }
 
-    private void readWithKafka(long end) {
-        TopicPartition partition = new TopicPartition(STREAM, 0);
-        try (var consumer = new KafkaConsumer<>(
-                Map.<String, Object>of("bootstrap.servers", proxy.kafkaAddress()),
-                new StringDeserializer(),
-                new StringDeserializer())) {
-            consumer.assign(List.of(partition));
-            consumer.seek(partition, 0);
+    private void readWithKafka() {
+        try (var consumer = newConsumer()) {
+            consumer.assign(List.of(PARTITION));
+            consumer.seek(PARTITION, 0);
             long next = 0;
-            while (next < end) {
+            while (next < sealedOffset) {
                 for (var record : consumer.poll(Duration.ofSeconds(1))) {
                     assertThat(record.value()).isEqualTo(value(next++));
                 }
@@ -226,15 +274,39 @@ class ArchiveKillTest {
         }
     }
 
-    private void checkSeeks(List<Long> timestamps) {
-        try (Daybook proxied = Daybook.connect("daybook://" + proxy.httpAddress())) {
+    private KafkaConsumer<String, String> newConsumer() {
+        return new KafkaConsumer<>(
+                Map.<String, Object>of("bootstrap.servers", proxy.kafkaAddress()),
+                new StringDeserializer(),
+                new StringDeserializer());
+    }
+
+    private String readWithHttp(String start) throws IOException {
+        URI uri =
+                URI.create("http://%s/v1/streams/%s/records?limit=1&%s".formatted(proxy.httpAddress(), STREAM, start));
+        try (InputStream body = uri.toURL().openStream()) {
+            return new String(body.readAllBytes(), UTF_8);
+        }
+    }
+
+    private void checkSeeks(List<Long> timestamps) throws IOException {
+        try (Daybook proxied = Daybook.connect("daybook://" + proxy.httpAddress());
+                var consumer = newConsumer()) {
             for (int offset = 3; offset < timestamps.size(); offset += timestamps.size() / 7) {
+                long time = timestamps.get(offset);
+                int firstAtTime = timestamps.indexOf(time);
+                assertThat(consumer.offsetsForTimes(Map.of(PARTITION, time))
+                                .get(PARTITION)
+                                .offset())
+                        .isEqualTo(firstAtTime);
+                assertThat(readWithHttp("fromTxid=" + (10L * offset + 5))).contains("\"offset\":" + offset + ",");
+                assertThat(readWithHttp("since=" + time)).contains("\"offset\":" + firstAtTime + ",");
                 for (Daybook client : List.of(daybook, proxied)) {
                     try (LogReader byTxid = client.openReader(STREAM, StartPosition.txid(10L * offset + 5));
-                            LogReader byTime = client.openReader(
-                                    STREAM, StartPosition.time(Instant.ofEpochMilli(timestamps.get(offset))))) {
+                            LogReader byTime =
+                                    client.openReader(STREAM, StartPosition.time(Instant.ofEpochMilli(time)))) {
                         assertThat(byTxid.next().offset()).isEqualTo(offset);
-                        assertThat(byTime.next().offset()).isEqualTo(timestamps.indexOf(timestamps.get(offset)));
+                        assertThat(byTime.next().offset()).isEqualTo(firstAtTime);
                     }
                 }
             }
@@ -299,6 +371,7 @@ class ArchiveKillTest {
             bookie.awaitReady();
         }
         daybook = Daybook.connect(metadata, settings);
+        connection = Connection.open(metadata, ClientConfig.DEFAULT);
         run("archive", "init", store.location("cluster"), "--metadata", metadata);
         startJanitor();
         proxy = new KafkaProxyProcess(
@@ -332,7 +405,8 @@ class ArchiveKillTest {
     }
 
     private void destroyCluster() throws InterruptedException {
-        try (KafkaProxyProcess killed = proxy) {
+        try (KafkaProxyProcess killed = proxy;
+                Connection closed = connection) {
             if (daybook != null) {
                 daybook.close();
             }
