@@ -115,7 +115,6 @@ final class ArchiveTurn {
     }
 
     private Promise<Void> writeInfo() {
-
         return !initial.isInfoDue()
                 ? loop.completed(null)
                 : archive.write(ArchiveFormat.infoKey(id), initial.info())

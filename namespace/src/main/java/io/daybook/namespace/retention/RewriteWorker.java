@@ -257,7 +257,6 @@ final class RewriteWorker implements AutoCloseable {
     }
 
     private Promise<Void> mergeRuns(StreamMetadataHandle handle, StreamMetadata stream) {
-
         if (rewrites.holdsSlot(stream)) {
             // A restore has brought an earlier attempt back.
             return rewrites.cancel(stream.id());

@@ -165,7 +165,6 @@ final class ClusterRun {
             drain.suspend(true);
         }
         List<BookieId> drained = drain != null && drain.isDone() ? List.of(drain.bookie()) : List.of();
-
         int variant = random.below(8);
         if (variant == 0) {
             faults.end();

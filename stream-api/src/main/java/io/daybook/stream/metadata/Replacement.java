@@ -129,7 +129,7 @@ public record Replacement(
         return permitted ? Collections.indexOfSubList(content(current.segments()), content(run)) : -1;
     }
 
-    /** Copying and eviction do not change the content, and go on during a replacement. */
+    /** Copying and eviction do not change the content, and continue during a replacement. */
     private static List<SegmentInfo> content(List<SegmentInfo> segments) {
         return segments.stream().map(segment -> segment.storedIn(null, false)).toList();
     }
