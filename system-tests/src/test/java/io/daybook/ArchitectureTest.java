@@ -223,8 +223,9 @@ final class ArchitectureTest {
             .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
     /**
-     * The TLS package builds Netty's SSL contexts for the transport, the ZooKeeper client and the proxy. The admin and proxy HTTP
-     * servers use Netty channels to time out slow clients. The ZooKeeper server adds TLS to its clients' channels.
+     * The TLS package builds Netty's SSL contexts for the transport, the ZooKeeper client and the proxy. The admin and
+     * proxy HTTP servers use Netty channels to time out slow clients. The ZooKeeper server adds TLS to its clients'
+     * channels.
      */
     @ArchTest
     static final ArchRule onlyTheTransportUsesNettyChannels = in("io.daybook..")

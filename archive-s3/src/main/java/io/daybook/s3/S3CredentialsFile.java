@@ -13,7 +13,8 @@ import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 
 /**
- * Reads the keys of the profile {@code default}, or of the only profile, from a file in the format of {@code ~/.aws/credentials}. Unlike the parser of the SDK, this one never logs or reports any of the content.
+ * Reads the keys of the profile {@code default}, or of the only profile, from a file in the format of
+ * {@code ~/.aws/credentials}. Unlike the parser of the SDK, this one never logs or reports any of the content.
  */
 final class S3CredentialsFile {
     private static final String DEFAULT_PROFILE = "default";

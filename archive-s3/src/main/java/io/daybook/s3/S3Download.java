@@ -12,7 +12,8 @@ import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
 /**
- * Collects a response into one array, and fails unless it has exactly the requested range. Callers would take a short result for the end of the object.
+ * Collects a response into one array, and fails unless it has exactly the requested range. Callers would take a short
+ * result for the end of the object.
  *
  * <p>Thread safety: the SDK orders the calls of one attempt, and each attempt has its own state.
  */

@@ -9,7 +9,8 @@ import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.SdkResponse;
 
 /**
- * Classifies and describes the failures of the SDK. Only the status and the code of an error response are reported, because its text may repeat the access key or the session token.
+ * Classifies and describes the failures of the SDK. Only the status and the code of an error response are reported,
+ * because its text may repeat the access key or the session token.
  */
 final class S3Failures {
     // These have the status 400.

@@ -14,7 +14,8 @@ import software.amazon.awssdk.identity.spi.IdentityProviders;
 /**
  * Signs the headers of a request but not its body, which the signed {@code Content-MD5} covers.
  *
- * <p>The SDK does this by itself only over HTTPS. Over HTTP it would buffer each upload to hash it, which also hides the progress of the transfer.
+ * <p>The SDK does this by itself only over HTTPS. Over HTTP it would buffer each upload to hash it, which also hides
+ * the progress of the transfer.
  */
 final class S3HeaderSigning implements AwsV4AuthScheme, AwsV4HttpSigner {
     private final AwsV4AuthScheme standard = AwsV4AuthScheme.create();

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores objects below a prefix of a bucket. Requests time out only when no bytes move.
  *
- * <p>Thread safety: requests start on this store's threads, because loading the SDK, finding credentials and computing digests block. The event loops of the SDK then transfer the data.
+ * <p>Thread safety: requests start on this store's threads, because loading the SDK, finding credentials and computing
+ * digests block. The event loops of the SDK then transfer the data.
  */
 final class S3ObjectStore implements ObjectStore {
     private static final int THREADS = 4;

@@ -105,7 +105,8 @@ final class NamespaceBackup {
     }
 
     /**
-     * Reads the names of the streams from index {@code from} on. Adds the partitions that were created after the listing to {@code ids}.
+     * Reads the names of the streams from index {@code from} on. Adds the partitions that were created after the
+     * listing to {@code ids}.
      */
     private Promise<Void> readNames(List<StreamId> ids, int from, Set<StreamId> known) {
         int to = ids.size();
@@ -123,7 +124,10 @@ final class NamespaceBackup {
                         .thenCompose(done -> readNames(ids, to, known));
     }
 
-    /** If two streams show the same name, the one that was read first has been renamed or deleted since, and is read again. */
+    /**
+     * If two streams show the same name, the one that was read first has been renamed or deleted since, and is read
+     * again.
+     */
     private Promise<Void> readName(StreamId id, int attempt, Consumer<StreamId> onPartition) {
         checkAttempts(attempt, id);
         return tree.get(layout.stream(id)).thenCompose(node -> {

@@ -75,8 +75,9 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      * Waits for the next record.
      *
      * @param maxWait how long to wait at the tail
-     * @return the record, or null after the timeout and at the end of a sealed stream, which {@link #isAtEnd} tells apart.
-     *     The end is reported immediately once. Later calls wait, but at most 100 ms, so that a polling loop does not spin.
+     * @return the record, or null after the timeout and at the end of a sealed stream, which {@link #isAtEnd} tells
+     *     apart. The end is reported immediately once. Later calls wait, but at most 100 ms, so that a polling loop
+     *     does not spin.
      * @throws StreamException if the record cannot be read, the cursor was lost, or the reader was closed
      */
     public @Nullable ReadRecord next(Duration maxWait) {
@@ -180,8 +181,8 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     }
 
     /**
-     * Finds the current tail of the stream. If compaction removes records during the iteration because of newer ones beyond that tail,
-     * the iteration includes those, so that no key is missing.
+     * Finds the current tail of the stream. If compaction removes records during the iteration because of newer ones
+     * beyond that tail, the iteration includes those, so that no key is missing.
      *
      * @return the records from the reader's position up to that tail; iterating over them advances this reader
      * @throws StreamException if the tail cannot be determined

@@ -35,20 +35,25 @@ public interface MetadataCache {
      */
     CompletableFuture<View> view(String name, long id);
 
-    /** Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists. */
+    /**
+     * Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists.
+     */
     LogStream stream(String name, StreamId id);
 
     /** Describes a stream for a client that knows only its name. Also fails as {@link View#checkNameConfirmed} does. */
     CompletableFuture<StreamInfo> describeConfirmed(StreamId id);
 
-    /** Returns the offset after the last record that this process's open writer has acknowledged, or 0 if it has none. */
+    /**
+     * Returns the offset after the last record that this process's open writer has acknowledged, or 0 if it has none.
+     */
     long acknowledgedTail(StreamId id);
 
     /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
     CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
 
     /**
-     * Finds the names and ids of the streams that are being read and have an open segment. Does not use the metadata store.
+     * Finds the names and ids of the streams that are being read and have an open segment. Does not use the metadata
+     * store.
      *
      * @param owners selects streams by their owner, if any, and is called on any thread
      */
@@ -58,12 +63,15 @@ public interface MetadataCache {
     CompletableFuture<Void> recoverIfOwnerless(StreamId stream);
 
     /**
-     * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The first call starts
-     * keeping the figures, until there has been no call for two hours.
+     * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The
+     * first call starts keeping the figures, until there has been no call for two hours.
      */
     CompletableFuture<List<String>> names();
 
-    /** Returns the size and the cursors of a stream. Reads them only if they may have changed. Fails with NotFound or Deleted. */
+    /**
+     * Returns the size and the cursors of a stream. Reads them only if they may have changed. Fails with NotFound or
+     * Deleted.
+     */
     CompletableFuture<Figures> figures(String name);
 
     /**
@@ -75,7 +83,8 @@ public interface MetadataCache {
     /** Implemented by the stream handles of this cache. */
     interface Prefetching {
         /**
-         * Prefetches the metadata that a follower needs to catch up without the metadata store, until the result is run.
+         * Prefetches the metadata that a follower needs to catch up without the metadata store, until the result is
+         * run.
          *
          * @param offset returns the follower's current offset, on any thread
          */
@@ -104,10 +113,14 @@ public interface MetadataCache {
         return surveyEpochs(streams, Duration.ZERO);
     }
 
-    /** Like {@link #surveyEpochs(List)}, and also asks for the bookies that have registered in a {@code missed} period. */
+    /**
+     * Like {@link #surveyEpochs(List)}, and also asks for the bookies that have registered in a {@code missed} period.
+     */
     CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams, Duration missed);
 
-    /** Completes when the listeners have received the changes before this call, except those that are never reported. */
+    /**
+     * Completes when the listeners have received the changes before this call, except those that are never reported.
+     */
     CompletableFuture<Void> awaitEvents();
 
     /** Calls {@code listener} on the main loop until the namespace or the result is closed. */
@@ -128,7 +141,10 @@ public interface MetadataCache {
         /** Opens a reader. A position that depends on the head or the tail refers to this moment. */
         CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options);
 
-        /** Throws Unavailable if a restore may have taken the name from another stream, to which a client's offset then belongs. */
+        /**
+         * Throws Unavailable if a restore may have taken the name from another stream, to which a client's offset then
+         * belongs.
+         */
         void checkNameConfirmed();
 
         /** Returns whether a reader of the stream must accept holes. */

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param declared Kafka's topic configs as a client has set them. A value is outdated if the setting of the stream that
  *     it determines was changed by other means. Only partition 0 stores these configs.
  * @param replicationFactor the number of replicas that a Kafka client has requested, which does not affect storage
- * @param kafkaBatches whether the partitions can store the compressed batches of Kafka producers. The namespace decides this.
+ * @param kafkaBatches whether the partitions can store the compressed batches of Kafka producers. The namespace decides
+ *     this.
  * @hidden
  */
 @Internal

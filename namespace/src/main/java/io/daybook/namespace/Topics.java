@@ -52,7 +52,9 @@ public interface Topics {
         }
     }
 
-    /** Throws {@link StreamException.Invalid} unless a topic can grow from {@code current} partitions to {@code next}. */
+    /**
+     * Throws {@link StreamException.Invalid} unless a topic can grow from {@code current} partitions to {@code next}.
+     */
     static void checkGrowth(String name, int current, int next) {
         if (next <= current) {
             throw new StreamException.Invalid(
@@ -82,7 +84,10 @@ public interface Topics {
     /** Checks whether the metadata was restored, and {@code cluster resume-gc} has not been run since. */
     CompletableFuture<Boolean> isRestoring();
 
-    /** Checks whether an operator has renamed a topic to its own name since the last restore, so that no other stream will get that name back. */
+    /**
+     * Checks whether an operator has renamed a topic to its own name since the last restore, so that no other stream
+     * will get that name back.
+     */
     CompletableFuture<Boolean> keepsName(StreamId id);
 
     /** Checks whether a topic is compacted if it gets a cleanup policy with {@code compact} from now on. */
@@ -109,8 +114,8 @@ public interface Topics {
 
     /**
      * Changes the configuration of all partitions. The change is atomic, unless their metadata is too large for one
-     * transaction. After a failure, repeat the call to complete the change. Fails with {@code Unsupported} if the change
-     * turns compaction on, and the writer of a partition lacks that feature.
+     * transaction. After a failure, repeat the call to complete the change. Fails with {@code Unsupported} if the
+     * change turns compaction on, and the writer of a partition lacks that feature.
      *
      * @param change an idempotent function, which is applied to each partition's configuration, possibly repeatedly
      */

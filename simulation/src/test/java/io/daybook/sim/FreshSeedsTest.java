@@ -49,7 +49,8 @@ final class FreshSeedsTest {
     }
 
     /**
-     * Each seed selects a bug and starts a short search, which may miss the bug by chance. A miss is therefore only reported.
+     * Each seed selects a bug and starts a short search, which may miss the bug by chance. A miss is therefore only
+     * reported.
      */
     @Test
     void searchesForPlantedBugs() {

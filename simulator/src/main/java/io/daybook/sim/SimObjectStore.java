@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An object store that all simulated processes share. Every location opens the same objects.
  *
- * <p>A request travels to the store, is applied under the faults of that moment, and its response travels back. It is applied even if its process has died. The store has its own random generator, and schedules nothing until it gets a request.
+ * <p>A request travels to the store, is applied under the faults of that moment, and its response travels back. It is
+ * applied even if its process has died. The store has its own random generator, and schedules nothing until it gets a
+ * request.
  */
 public final class SimObjectStore implements ObjectStore.Opener {
     /** The rate, per million, of a fault that affects every request. */

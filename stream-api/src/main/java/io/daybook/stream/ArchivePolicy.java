@@ -7,11 +7,13 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the closed segments of a stream are copied to the namespace's archive, and when they leave the bookies. A copied segment is evicted
- * once it is beyond either limit. Readers get the same records from both places. Start from {@link #ON}.
+ * Whether the closed segments of a stream are copied to the namespace's archive, and when they leave the bookies. A
+ * copied segment is evicted once it is beyond either limit. Readers get the same records from both places. Start from
+ * {@link #ON}.
  *
  * @param enabled whether segments are copied and evicted; evicted segments stay readable in any case
- * @param keepLocal how long after its last append a segment stays on the bookies, in whole milliseconds up to 100 years; null for no limit
+ * @param keepLocal how long after its last append a segment stays on the bookies, in whole milliseconds up to 100
+ *     years; null for no limit
  * @param keepLocalSize how much of the newest closed segments stays on the bookies; null for no limit
  */
 public record ArchivePolicy(

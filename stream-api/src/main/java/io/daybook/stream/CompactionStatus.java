@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param requested whether a {@linkplain LogStream#requestCompaction request} is pending
  * @param passPercent the estimated progress of the current pass, which is reported only while a request is pending
  * @param failure why the last pass failed, or null if it did not. A new request clears it.
- * @param passEnd the offset from which no record has caused the removal of an older one since the last restore. A reader that had
- *     already reached it when the stream was described has missed no key.
+ * @param passEnd the offset from which no record has caused the removal of an older one since the last restore. A
+ *     reader that had already reached it when the stream was described has missed no key.
  */
 public record CompactionStatus(
         long cleanOffset,

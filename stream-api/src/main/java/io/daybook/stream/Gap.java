@@ -19,7 +19,10 @@ public record Gap(long from, long to, Reason reason) {
         /** Every stored copy of the records is damaged. */
         CORRUPT,
 
-        /** Key compaction has removed the records. Such a hole is reported only if no record follows it directly. A reader that does not skip holes cannot open a compacted stream. */
+        /**
+         * Key compaction has removed the records. Such a hole is reported only if no record follows it directly. A
+         * reader that does not skip holes cannot open a compacted stream.
+         */
         REMOVED
     }
 }

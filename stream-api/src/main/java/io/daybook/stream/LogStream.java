@@ -233,11 +233,11 @@ public interface LogStream {
     }
 
     /**
-     * Requests the compaction of the records up to the current tail, regardless of the dirty ratio. The minimum lag still
-     * applies. A janitor does the work, and {@link #describe} shows its {@linkplain CompactionStatus progress}.
+     * Requests the compaction of the records up to the current tail, regardless of the dirty ratio. The minimum lag
+     * still applies. A janitor does the work, and {@link #describe} shows its {@linkplain CompactionStatus progress}.
      *
-     * @return a future with the description after the request. It fails with {@code Invalid} if compaction is off, and with
-     *     {@code Unavailable} if no janitor runs.
+     * @return a future with the description after the request. It fails with {@code Invalid} if compaction is off, and
+     *     with {@code Unavailable} if no janitor runs.
      */
     default CompletableFuture<StreamInfo> requestCompaction() {
         return unsupported("be compacted");

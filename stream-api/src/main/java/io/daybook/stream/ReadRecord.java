@@ -5,7 +5,8 @@ import java.nio.charset.StandardCharsets;
 /**
  * A record that was read from a stream, with the offset and timestamp that the stream assigned to it.
  *
- * @param offset the position of the record in the stream; consecutive records have consecutive offsets, unless the stream is compacted
+ * @param offset the position of the record in the stream; consecutive records have consecutive offsets, unless the
+ *     stream is compacted
  * @param timestamp the time of the append on the writer's clock, in milliseconds since the epoch. It is never less than
  *     that of the previous record.
  * @param txid the transaction id (see {@link TxidMode}). It is never less than that of the previous record.

@@ -4,7 +4,8 @@ import java.util.Iterator;
 import java.util.List;
 
 /**
- * The result of one call of {@link StreamReader#next}: zero or more records, whose offsets are consecutive unless the stream is compacted.
+ * The result of one call of {@link StreamReader#next}: zero or more records, whose offsets are consecutive unless the
+ * stream is compacted.
  *
  * @param records the records, in offset order
  * @param endOfStream true if the stream is sealed and has no further records

@@ -344,8 +344,8 @@ public record StreamConfig(
     }
 
     /**
-     * Replaces the application's own metadata of the stream, such as the name of a schema. Daybook stores the properties
-     * and does not interpret them. Every client that may describe the stream can read them.
+     * Replaces the application's own metadata of the stream, such as the name of a schema. Daybook stores the
+     * properties and does not interpret them. Every client that may describe the stream can read them.
      *
      * @param next keys and values with at most 4 KiB of UTF-8 in all; keys must not be empty
      * @return a copy of this configuration with that value

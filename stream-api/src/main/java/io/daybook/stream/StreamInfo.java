@@ -72,7 +72,9 @@ public record StreamInfo(
         this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, topic, null);
     }
 
-    /** Describes a stream that belongs to no topic with several partitions. The parameters are the record's components. */
+    /**
+     * Describes a stream that belongs to no topic with several partitions. The parameters are the record's components.
+     */
     public StreamInfo(
             String name,
             StreamId id,

@@ -224,7 +224,9 @@ final class CompatibilityWith007ed675Test {
         return writer.append(List.of(LogRecord.of("new")), options).join();
     }
 
-    /** A coordinator first looks for expired offsets ten minutes after it has loaded them, so this holds on any date. */
+    /**
+     * A coordinator first looks for expired offsets ten minutes after it has loaded them, so this holds on any date.
+     */
     private static void checkGroups(Map<String, Object> settings) throws Exception {
         try (Admin admin = Admin.create(settings)) {
             checkGroup(admin, "billing", GroupType.CLASSIC, 7);

@@ -168,7 +168,10 @@ class ArchiveRateTest extends JanitorBenchmark {
         }
     }
 
-    /** Returns the heap of readers at different offsets, without the batches that are charged to the client's own budget. */
+    /**
+     * Returns the heap of readers at different offsets, without the batches that are charged to the client's own
+     * budget.
+     */
     private long heapOfReaders(String name) {
         try (Daybook client = Daybook.connect(metadata)) {
             long before = liveHeap();

@@ -30,7 +30,9 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster with a janitor process that has a heap of 512 MiB. Keys have 8 bytes, and values 100 incompressible bytes. */
+/**
+ * A cluster with a janitor process that has a heap of 512 MiB. Keys have 8 bytes, and values 100 incompressible bytes.
+ */
 abstract class JanitorBenchmark {
     static final int VALUE_BYTES = 100;
     static final int APPEND_RECORDS = 1000;

@@ -80,7 +80,10 @@ class KeyCompactionRateTest extends JanitorBenchmark {
         }
     }
 
-    /** The first request removes nothing. It makes the worker follow the stream, so that the pass starts without a delay. */
+    /**
+     * The first request removes nothing. It makes the worker follow the stream, so that the pass starts without a
+     * delay.
+     */
     private void startPass(String name) {
         daybook.configure(name, config -> config.withCompaction(CompactionPolicy.ON.withLagMin(Duration.ofDays(1))));
         daybook.open(name).requestCompaction().join();

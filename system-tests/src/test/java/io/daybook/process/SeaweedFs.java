@@ -23,7 +23,9 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 
-/** A SeaweedFS process with one S3 bucket, on the loopback interface. It keeps its ports and objects across restarts. */
+/**
+ * A SeaweedFS process with one S3 bucket, on the loopback interface. It keeps its ports and objects across restarts.
+ */
 final class SeaweedFs implements AutoCloseable {
     static final String BUCKET = "archive";
     static final String ACCESS_KEY = "dummy-access-key";

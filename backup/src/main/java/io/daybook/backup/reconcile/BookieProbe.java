@@ -53,13 +53,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends requests about a segment's ledger to all bookies, regardless of the ledger's metadata, which may be missing or
- * outdated. A request that gets no definite response is recorded as a <em>doubt</em>, unless the bookie is <em>suspect</em>: it has lost data, so it will never know more.
+ * outdated. A request that gets no definite response is recorded as a <em>doubt</em>, unless the bookie is
+ * <em>suspect</em>: it has lost data, so it will never know more.
  */
 final class BookieProbe {
     private static final Logger LOG = LoggerFactory.getLogger(BookieProbe.class);
     private static final int PARALLELISM = 32;
 
-    /** A broken connection must not make a bookie count as missing, because the operator may have accepted the loss of such bookies. */
+    /**
+     * A broken connection must not make a bookie count as missing, because the operator may have accepted the loss of
+     * such bookies.
+     */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration FENCE_BACKOFF = Duration.ofSeconds(1);
@@ -145,7 +149,10 @@ final class BookieProbe {
         return all.isEmpty() ? null : all;
     }
 
-    /** Counts the bookies that may not have shown all entries which they once stored, because of a doubt or a loss of data. */
+    /**
+     * Counts the bookies that may not have shown all entries which they once stored, because of a doubt or a loss of
+     * data.
+     */
     long unreliableBookies() {
         return Stream.of(lastingDoubts.keySet(), doubts.keySet(), lastingSuspects, suspects)
                 .flatMap(Set::stream)
@@ -184,7 +191,10 @@ final class BookieProbe {
                 .thenApply(done -> new EntryHolders(entries));
     }
 
-    /** A suspect bookie lists nothing, but returns the entries that it has. Finds those of them that are not {@code elsewhere}. */
+    /**
+     * A suspect bookie lists nothing, but returns the entries that it has. Finds those of them that are not
+     * {@code elsewhere}.
+     */
     private Promise<BitSet> search(BookieId bookie, LedgerId ledger, BitSet elsewhere) {
         BitSet found = new BitSet();
         LongFunction<Promise<Void>> read = entry -> callAll(
@@ -229,7 +239,9 @@ final class BookieProbe {
                 .thenApply(done -> stored);
     }
 
-    /** Fences a ledger, which must have metadata, on every bookie. A bookie that has deleted it rejects appends anyway. */
+    /**
+     * Fences a ledger, which must have metadata, on every bookie. A bookie that has deleted it rejects appends anyway.
+     */
     Promise<Void> fence(LedgerId ledger) {
         return fence(ledger, List.copyOf(responsive), Deadline.after(loop.clock(), RETRY_TIMEOUT));
     }

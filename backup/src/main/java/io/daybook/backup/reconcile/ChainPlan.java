@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * segment keeps all its entries, as in a recovery.
  *
  * <p>Offsets that no bookie has were either truncated or lost. Bookies delete ledgers late and in any order, so older
- * ledgers can outlive a truncation. Missing offsets count as truncated if a start marker or a trim proves that. They also
- * do if too few bookies are missing to lose a record, and if each older ledger has a reason to linger. Otherwise, and always in
- * an archived stream, they count as lost, and the segments on both sides are kept.
+ * ledgers can outlive a truncation. Missing offsets count as truncated if a start marker or a trim proves that. They
+ * also do if too few bookies are missing to lose a record, and if each older ledger has a reason to linger. Otherwise,
+ * and always in an archived stream, they count as lost, and the segments on both sides are kept.
  *
  * @param links the ended segments of the stream, in order
  * @param head the head of the stream
@@ -83,7 +83,8 @@ record ChainPlan(
      * What the archive says about the stream.
      *
      * @param head a lower bound of the head
-     * @param mayLackCopies whether missing records may have been evicted to objects that the store lacks, so that only a recorded truncation explains them
+     * @param mayLackCopies whether missing records may have been evicted to objects that the store lacks, so that only
+     *     a recorded truncation explains them
      * @param sealedOffset where the stream was sealed, or -1
      */
     record Archived(long head, boolean mayLackCopies, long sealedOffset) {
@@ -291,7 +292,10 @@ record ChainPlan(
             }
         }
 
-        /** A recovery with an outdated ensemble can end the preceding segment too early. That leaves a gap, but no segment is missing. */
+        /**
+         * A recovery with an outdated ensemble can end the preceding segment too early. That leaves a gap, but no
+         * segment is missing.
+         */
         private boolean followsEarlyRecovery(FoundSegment next) {
             SegmentInfo preceding = stream.segment(next.seq() - 1);
             return evidence.inPlace() && !next.isReplacement() && preceding != null && preceding.closedByRecovery();
@@ -308,7 +312,9 @@ record ChainPlan(
             }
         }
 
-        /** Extends the chain to {@code offset}. Without a free segment number, the last segment ends after its ledger. */
+        /**
+         * Extends the chain to {@code offset}. Without a free segment number, the last segment ends after its ledger.
+         */
         private void addLost(long offset, FoundSegment next) {
             long nextSeq = next.firstSeq();
             Link previous = links.isEmpty() ? null : links.get(links.size() - 1);

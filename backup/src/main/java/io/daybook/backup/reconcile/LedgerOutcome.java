@@ -16,7 +16,10 @@ public record LedgerOutcome(
     /** The stream is newer than the backup, and was created again. */
     public static final String CREATED = "created";
 
-    /** The name had passed to another stream. This one rejects clients until it is renamed, or garbage collection is resumed. */
+    /**
+     * The name had passed to another stream. This one rejects clients until it is renamed, or garbage collection is
+     * resumed.
+     */
     public static final String CONTESTED = "contested";
 
     /** The ledger stays on the bookies, but cannot be read through a stream. */

@@ -230,7 +230,9 @@ final class LedgerRebuild {
                 false);
     }
 
-    /** Returns whether the ledger is open, and a recovery from its ensembles could miss entries that other bookies have. */
+    /**
+     * Returns whether the ledger is open, and a recovery from its ensembles could miss entries that other bookies have.
+     */
     boolean hasOutdatedEnsemble() {
         LedgerMetadata metadata = stored;
         return metadata != null && !metadata.closed() && misplaces(metadata, Long.MAX_VALUE);
@@ -284,8 +286,8 @@ final class LedgerRebuild {
     }
 
     /**
-     * Closes the ledger at {@code end}, and marks it for repair if its ensembles lack copies. It gets other ensembles if
-     * those have more of its copies, as after a repair, a drain or an ensemble change that the backup lacks.
+     * Closes the ledger at {@code end}, and marks it for repair if its ensembles lack copies. It gets other ensembles
+     * if those have more of its copies, as after a repair, a drain or an ensemble change that the backup lacks.
      */
     Promise<Void> close(End end) {
         LedgerMetadata before = stored;
@@ -310,8 +312,8 @@ final class LedgerRebuild {
     }
 
     /**
-     * Gives an ack quorum of copies to the entries at the end that have fewer, as a recovery does. They may never have been
-     * acknowledged, but readers can see them from now on. The repair makes the copies that no bookie accepts now.
+     * Gives an ack quorum of copies to the entries at the end that have fewer, as a recovery does. They may never have
+     * been acknowledged, but readers can see them from now on. The repair makes the copies that no bookie accepts now.
      */
     private Promise<Void> writeBack(List<Fragment> fragments, long last) {
         List<Long> lacking = LongStream.rangeClosed(Math.max(0, confirmedEntry + 1), last)

@@ -55,13 +55,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles a restored cluster with its bookies and archives. It finds the ledgers that no stream refers to, learns their streams
- * from their entries, runs a {@link StreamReconciliation} for each stream, and accounts for all other ledgers.
+ * Reconciles a restored cluster with its bookies and archives. It finds the ledgers that no stream refers to, learns
+ * their streams from their entries, runs a {@link StreamReconciliation} for each stream, and accounts for all other
+ * ledgers.
  *
- * <p>Thread safety: the public methods may be called from any thread. An instance runs once, on the loop of its {@link RepairAccess}.
+ * <p>Thread safety: the public methods may be called from any thread. An instance runs once, on the loop of its
+ * {@link RepairAccess}.
  */
 public final class Reconciliation {
-    /** Starts the reason for keeping a ledger whose entries may have been deleted, or may be on bookies that are down. */
+    /**
+     * Starts the reason for keeping a ledger whose entries may have been deleted, or may be on bookies that are down.
+     */
     public static final String UNANSWERED = "no bookie has returned an entry of it, but ";
 
     private static final int PARALLELISM = 64;
@@ -104,25 +108,29 @@ public final class Reconciliation {
     }
 
     /**
-     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has done so before
-     * and a bookie can rule out another rollback.
-     * Another instance can then {@link #run}. Fails if no rollback is pending and the restore of a backup is unfinished.
+     * Holds all streams of a cluster whose ZooKeeper was started from a copy of its own files, unless this restore has
+     * done so before and a bookie can rule out another rollback. Another instance can then {@link #run}. Fails if no
+     * rollback is pending and the restore of a backup is unfinished.
      *
-     * @param acceptDataLoss whether to proceed although no bookie has detected a restore, which bookies without their disks cannot do
+     * @param acceptDataLoss whether to proceed although no bookie has detected a restore, which bookies without their
+     *     disks cannot do
      */
     public Promise<Void> holdInPlace(boolean acceptDataLoss) {
         return mustHoldInPlace(acceptDataLoss).thenCompose(due -> due ? holdAll() : loop.completed(null));
     }
 
     /**
-     * Holds all streams even if this restore has done so before. A rollback to files that contain the last heartbeat of every bookie
-     * looks like a repetition of the command, so only the operator knows of it.
+     * Holds all streams even if this restore has done so before. A rollback to files that contain the last heartbeat of
+     * every bookie looks like a repetition of the command, so only the operator knows of it.
      */
     public Promise<Void> forceHoldInPlace() {
         return checkForcedHoldInPlace().thenCompose(checked -> holdAll());
     }
 
-    /** Fails if {@link #forceHoldInPlace} would, because no rollback is pending and the restore of a backup is unfinished. */
+    /**
+     * Fails if {@link #forceHoldInPlace} would, because no rollback is pending and the restore of a backup is
+     * unfinished.
+     */
     public Promise<Void> checkForcedHoldInPlace() {
         return Async.on(loop, () -> new InPlaceRestore(store, loop).checkForcedHold());
     }
@@ -157,7 +165,8 @@ public final class Reconciliation {
     }
 
     /**
-     * Adds the unreferenced ledgers that {@link #check} has found to the garbage of their streams. The bookies themselves delete only those without metadata.
+     * Adds the unreferenced ledgers that {@link #check} has found to the garbage of their streams. The bookies
+     * themselves delete only those without metadata.
      */
     public Promise<Void> discardUnreferenced() {
         return Async.on(
@@ -279,7 +288,9 @@ public final class Reconciliation {
         return Async.forEach(loop, further, 1, path -> new InPlaceRestore(store, loop).hold(path));
     }
 
-    /** This precedes the release of any stream, because a repeated run finds only the ledgers that are still unlisted. */
+    /**
+     * This precedes the release of any stream, because a repeated run finds only the ledgers that are still unlisted.
+     */
     private Promise<Void> contestNames(RestoreOptions options) {
         return Async.forEach(loop, List.copyOf(byStream.values()), PARALLELISM, this::addClaims)
                 .thenCompose(done -> forEachStream((layout, stream) -> {
@@ -457,7 +468,9 @@ public final class Reconciliation {
         }
     }
 
-    /** Updates the reports of the bookies. If no stream is held, also records that garbage collection can be resumed. */
+    /**
+     * Updates the reports of the bookies. If no stream is held, also records that garbage collection can be resumed.
+     */
     public Promise<Void> finish() {
         Set<Long> restored = findings.outcomes().stream()
                 .filter(row -> row.outcome().equals(LedgerOutcome.RESTORED))
@@ -488,7 +501,9 @@ public final class Reconciliation {
                         }));
     }
 
-    /** Starts again if a ledger names another namespace, whose streams would otherwise count as newer than the backup. */
+    /**
+     * Starts again if a ledger names another namespace, whose streams would otherwise count as newer than the backup.
+     */
     private Promise<Void> addUnreferenced(long[] all, SortedSet<Long> into) {
         int known = namespaces.size();
         streams = 0;

@@ -29,8 +29,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The archive of one namespace during a reconciliation. Any stream may have been archived after the backup, so all but the system streams depend on it.
- * After its first failure it gets no more requests, because each could wait for its timeout.
+ * The archive of one namespace during a reconciliation. Any stream may have been archived after the backup, so all but
+ * the system streams depend on it. After its first failure it gets no more requests, because each could wait for its
+ * timeout.
  *
  * <p>Thread safety: confined to the loop of the context.
  */
@@ -55,7 +56,9 @@ final class RestoredArchive implements AutoCloseable {
         this.loop = context.loop();
     }
 
-    /** Finds the archive, if there is one, and lists its streams. {@code unlisted} are the ledgers that no stream lists. */
+    /**
+     * Finds the archive, if there is one, and lists its streams. {@code unlisted} are the ledgers that no stream lists.
+     */
     Promise<Void> open(ArchiveConfig config, List<Label> unlisted, Reporter reporter) {
         return new RestoredLocation(context, layout)
                 .recover(unlisted)
@@ -75,7 +78,10 @@ final class RestoredArchive implements AutoCloseable {
                 .recoverWith(ObjectStoreException.class, this::fail);
     }
 
-    /** Returns whether the archive may have copies that a stream needs, but does not list. Another cluster may still add to a read-only one. */
+    /**
+     * Returns whether the archive may have copies that a stream needs, but does not list. Another cluster may still add
+     * to a read-only one.
+     */
     boolean mayHaveCopies(StreamMetadata stream) {
         return (streams.contains(stream.id()) || StreamFeature.ARCHIVE.isSetIn(stream))
                 && (!readOnly || RestoreMutations.isHeld(stream));
@@ -114,8 +120,8 @@ final class RestoredArchive implements AutoCloseable {
     }
 
     /**
-     * Runs {@code reconciliation} with the copies of a stream, unless the stream must wait for the archive. It may run twice, so it must change no
-     * segment before its last read of the archive.
+     * Runs {@code reconciliation} with the copies of a stream, unless the stream must wait for the archive. It may run
+     * twice, so it must change no segment before its last read of the archive.
      */
     Promise<Void> reconcile(StreamMetadata stream, Function<StreamCopies, Promise<Void>> reconciliation) {
         if (SystemStreams.isSystemName(stream.name()) || (failure == null && !mayHaveCopies(stream))) {
@@ -151,7 +157,10 @@ final class RestoredArchive implements AutoCloseable {
         return loop.completed(null);
     }
 
-    /** An earlier restore of the same backup may have issued ids that no bookie has any more, but that still identify evicted segments. */
+    /**
+     * An earlier restore of the same backup may have issued ids that no bookie has any more, but that still identify
+     * evicted segments.
+     */
     private Promise<Void> skipLedgerIds(long highest) {
         return highest < firstFreeLedger || !reconciling || context.options().dryRun()
                 ? loop.completed(null)

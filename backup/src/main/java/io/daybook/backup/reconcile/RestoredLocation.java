@@ -21,7 +21,10 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Recovers the location of a namespace's archive from the ledgers of its {@link LocationLog}. Confined to the loop of the context. */
+/**
+ * Recovers the location of a namespace's archive from the ledgers of its {@link LocationLog}. Confined to the loop of
+ * the context.
+ */
 final class RestoredLocation {
     private final ReconciliationContext context;
     private final NamespaceLayout layout;
@@ -39,8 +42,8 @@ final class RestoredLocation {
     }
 
     /**
-     * Stores the location unless this is a dry run, and completes with it, or with the default instance if there is no archive. Fails with
-     * {@link ObjectStoreException} if the location is uncertain.
+     * Stores the location unless this is a dry run, and completes with it, or with the default instance if there is no
+     * archive. Fails with {@link ObjectStoreException} if the location is uncertain.
      *
      * @param unlisted the ledgers that no stream lists
      */

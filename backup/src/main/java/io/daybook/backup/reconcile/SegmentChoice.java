@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses, for each segment number of a stream, the ledger that stands for it. The choice is a pure function.
  *
- * <p>Replacements are chosen by descending version. One that was never committed is as good as its run, except for a trim,
- * which would remove live records. A trim is therefore used only if its source is gone.
+ * <p>Replacements are chosen by descending version. One that was never committed is as good as its run, except for a
+ * trim, which would remove live records. A trim is therefore used only if its source is gone.
  *
  * @param chosen the ledgers in the order of their segment numbers, which do not overlap
  * @param superseded the ledgers whose records are in a chosen one, or that were never completed
@@ -47,7 +47,8 @@ record SegmentChoice(
     /**
      * Chooses among the ledgers that were {@code found}.
      *
-     * @param continued whether the stream may have got new segments since the restore, so that only ended ones can change
+     * @param continued whether the stream may have got new segments since the restore, so that only ended ones can
+     *     change
      * @param inPlace whether a writer may have raised the epoch and the next segment number since the restore
      */
     static SegmentChoice of(StreamMetadata stream, List<FoundSegment> found, boolean continued, boolean inPlace) {
@@ -89,7 +90,9 @@ record SegmentChoice(
         return new SegmentChoice(List.copyOf(chosen.values()), superseded, foreign, conflict);
     }
 
-    /** Returns the chosen ledgers whose compacted form is missing, although a later one may lack their keys' tombstones. */
+    /**
+     * Returns the chosen ledgers whose compacted form is missing, although a later one may lack their keys' tombstones.
+     */
     Set<LedgerId> outdated() {
         Set<LedgerId> outdated = new TreeSet<>();
         ReplacementLabel later = ReplacementLabel.getDefaultInstance();
@@ -116,8 +119,8 @@ record SegmentChoice(
     }
 
     /**
-     * Returns whether newer content for a chosen ledger may be damaged, and does not seem to have been deleted. Without its start marker,
-     * a ledger may stand for any earlier segment.
+     * Returns whether newer content for a chosen ledger may be damaged, and does not seem to have been deleted. Without
+     * its start marker, a ledger may stand for any earlier segment.
      */
     boolean hasDamagedSuccessor(FoundSegment segment) {
         return Stream.concat(superseded.stream(), chosen.stream())

@@ -42,8 +42,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the archive holds of one stream, and where each of its segments is stored after a restore. A copy has the id of its ledger, and stands in for
- * that ledger if the bookies have begun to delete it. {@link ChainPlan} therefore chooses among copies and ledgers alike.
+ * What the archive holds of one stream, and where each of its segments is stored after a restore. A copy has the id of
+ * its ledger, and stands in for that ledger if the bookies have begun to delete it. {@link ChainPlan} therefore chooses
+ * among copies and ledgers alike.
  *
  * <p>Thread safety: confined to one loop. Promises fail with {@link ObjectStoreException} if the store does.
  */
@@ -144,7 +145,9 @@ final class StreamCopies {
                                 first -> found.accept(LedgerRebuild.labelOf(newest.ledger(), first), first.header()));
     }
 
-    /** Returns the ledgers that {@code stream} has no segment for: those of {@code onBookies}, and those of the copies. */
+    /**
+     * Returns the ledgers that {@code stream} has no segment for: those of {@code onBookies}, and those of the copies.
+     */
     List<Label> unlisted(StreamMetadata stream, List<Label> onBookies) {
         SortedMap<LedgerId, Label> labels = new TreeMap<>();
         all().forEach(copy -> labels.put(
@@ -315,7 +318,10 @@ final class StreamCopies {
                 : segment;
     }
 
-    /** Returns the descriptor in the copy of a segment that was rebuilt from its entries, because retention needs its times. */
+    /**
+     * Returns the descriptor in the copy of a segment that was rebuilt from its entries, because retention needs its
+     * times.
+     */
     SegmentInfo original(SegmentInfo rebuilt) {
         SegmentInfo copy = usable.get(rebuilt.ledger());
         return copy != null
@@ -326,8 +332,9 @@ final class StreamCopies {
     }
 
     /**
-     * Returns what changes in the stream besides its segments. The copies of ledgers that are left out stay unlisted, and so are never deleted.
-     * After a loss, the same holds for all copies with retained offsets, and if the store has no object of the stream, for all of them.
+     * Returns what changes in the stream besides its segments. The copies of ledgers that are left out stay unlisted,
+     * and so are never deleted. After a loss, the same holds for all copies with retained offsets, and if the store has
+     * no object of the stream, for all of them.
      */
     RestoreMutations.Archiving changes(StreamMetadata stream, ChainPlan plan) {
         Set<LedgerId> decided = new HashSet<>(plan.unused().keySet());

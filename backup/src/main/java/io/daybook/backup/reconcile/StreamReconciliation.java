@@ -30,9 +30,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles one stream with the bookies and the archive: examines its ledgers, fences those that {@link ChainPlan} chooses, examines
- * them again, and closes them. The last write gives the stream its new segments and releases it. The stream stays held if
- * a step is interrupted, and all steps can be repeated.
+ * Reconciles one stream with the bookies and the archive: examines its ledgers, fences those that {@link ChainPlan}
+ * chooses, examines them again, and closes them. The last write gives the stream its new segments and releases it. The
+ * stream stays held if a step is interrupted, and all steps can be repeated.
  */
 final class StreamReconciliation {
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
@@ -86,7 +86,10 @@ final class StreamReconciliation {
         unlisted.stream().filter(label -> overtaking.overtaker(label) == null).forEach(label -> add(label, null));
     }
 
-    /** Finds out whether {@code segments} have no records, apart from any whose loss is accepted. Fences them unless this is a dry run. */
+    /**
+     * Finds out whether {@code segments} have no records, apart from any whose loss is accepted. Fences them unless
+     * this is a dry run.
+     */
     private Promise<Boolean> areEmpty(List<SegmentInfo> segments) {
         if (segments.isEmpty()
                 || segments.stream().anyMatch(segment -> segment.ended() || copies.hasCopy(segment.ledger()))) {
@@ -176,7 +179,10 @@ final class StreamReconciliation {
                 .thenCompose(plan -> held ? finishHeld(plan) : finishContinued(plan));
     }
 
-    /** ZooKeeper's own files can lack an ensemble change. The next writer would then recover the ledger without its newest entries. */
+    /**
+     * ZooKeeper's own files can lack an ensemble change. The next writer would then recover the ledger without its
+     * newest entries.
+     */
     private Promise<Void> closeIfOutdated(LedgerId id) {
         LedgerRebuild ledger = ledger(id);
         return ledger.examine().thenCompose(before -> {
@@ -282,7 +288,10 @@ final class StreamReconciliation {
                         : plan.losses().isEmpty() ? null : plan.losses().get(0);
     }
 
-    /** The missing bookies may have all entries of the open segment. The next writer's recovery needs enough of them to respond. */
+    /**
+     * The missing bookies may have all entries of the open segment. The next writer's recovery needs enough of them to
+     * respond.
+     */
     private boolean isLeftToNextWriter(ChainPlan plan) {
         return !evidence().complete()
                 && evidence().mayLackRecords()

@@ -37,7 +37,9 @@ public final class Threads {
         return Executors.newCachedThreadPool(blockingFactory(prefix, failures));
     }
 
-    /** Returns a pool of up to {@code threadsMax} daemon threads, which exit when idle. The caller must limit its queue. */
+    /**
+     * Returns a pool of up to {@code threadsMax} daemon threads, which exit when idle. The caller must limit its queue.
+     */
     public static ThreadPoolExecutor elasticPool(String prefix, int threadsMax) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threadsMax,

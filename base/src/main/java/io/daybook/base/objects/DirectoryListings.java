@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists the files below a directory in pages, depth first and by name.
  *
- * <p>Recent listings keep their unvisited names between pages, so that a large directory is read once. A token also contains the last key, from which any other listing can continue.
+ * <p>Recent listings keep their unvisited names between pages, so that a large directory is read once. A token also
+ * contains the last key, from which any other listing can continue.
  *
  * <p>Thread safety: a request removes its listing from the shared map, and then owns it.
  */
@@ -97,7 +98,10 @@ final class DirectoryListings {
                 .forEach(name -> unvisited.push(prefix + name));
     }
 
-    /** Hides incomplete objects, and what file systems add: recovered files, snapshots, and deleted files that are still open. */
+    /**
+     * Hides incomplete objects, and what file systems add: recovered files, snapshots, and deleted files that are still
+     * open.
+     */
     private static boolean isHidden(String name) {
         return name.startsWith(TEMPORARY_PREFIX)
                 || name.equals("lost+found")

@@ -39,7 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Stores each object as a file below a root directory, which several processes may share.
  *
- * <p>A put writes and syncs a temporary file in the root, renames it, and syncs the directories of its key. A crash can leave the temporary file behind, which a put deletes a day later. The root is never created, because it may be a missing mount. A key cannot also be the prefix of another key.
+ * <p>A put writes and syncs a temporary file in the root, renames it, and syncs the directories of its key. A crash can
+ * leave the temporary file behind, which a put deletes a day later. The root is never created, because it may be a
+ * missing mount. A key cannot also be the prefix of another key.
  *
  * <p>Thread safety: only this store's threads access files, so a mount that hangs blocks no caller.
  */

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the pending requests of a store, and fails those that make no progress or are pending when it closes.
  *
- * <p>Idle time is counted in ticks of a timer thread, so a pause of the whole process times out no request. Thread-safe.
+ * <p>Idle time is counted in ticks of a timer thread, so a pause of the whole process times out no request.
+ * Thread-safe.
  */
 public final class ObjectRequests implements AutoCloseable {
     private static final int TICKS_PER_TIMEOUT = 10;

@@ -3,7 +3,9 @@ package io.daybook.base.objects;
 import io.daybook.base.seam.ObjectStore;
 import java.net.URI;
 
-/** A kind of object store that a module offers through {@link java.util.ServiceLoader}. It opens normalized locations. */
+/**
+ * A kind of object store that a module offers through {@link java.util.ServiceLoader}. It opens normalized locations.
+ */
 public interface ObjectStoreProvider extends ObjectStore.Opener {
     /** Returns the URI scheme, in lower case. */
     String scheme();

@@ -24,7 +24,8 @@ public final class ObjectStores {
     private ObjectStores() {}
 
     /**
-     * Converts user input to the form that is stored and compared. A directory becomes an absolute path. The result has no trailing slash and no secret.
+     * Converts user input to the form that is stored and compared. A directory becomes an absolute path. The result has
+     * no trailing slash and no secret.
      *
      * @throws IllegalArgumentException if the location is malformed, contains credentials or has an unknown scheme
      * @throws ObjectStoreException with UNSUPPORTED if the module for this kind of store is missing

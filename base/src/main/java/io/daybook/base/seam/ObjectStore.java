@@ -10,19 +10,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * A flat set of objects, such as a bucket or a directory. Keys consist of names that are separated by {@code /}.
  *
- * <p>Every request has a timeout, and fails with {@link ObjectStoreException}. A put or delete that has failed may still be applied, even
- * after later requests.
+ * <p>Every request has a timeout, and fails with {@link ObjectStoreException}. A put or delete that has failed may
+ * still be applied, even after later requests.
  *
- * <p>Thread safety: all methods may be called from any thread, and none blocks. Promises complete on the loop that the caller passes.
+ * <p>Thread safety: all methods may be called from any thread, and none blocks. Promises complete on the loop that the
+ * caller passes.
  *
  * @hidden
  */
 @Internal
 public interface ObjectStore extends AutoCloseable {
-    /** Atomically and durably creates or replaces an object with the concatenation of {@code parts}, which must not be modified. */
+    /**
+     * Atomically and durably creates or replaces an object with the concatenation of {@code parts}, which must not be
+     * modified.
+     */
     Promise<Void> put(String key, List<byte[]> parts, Loop loop);
 
-    /** Reads up to {@code lengthMax} bytes. The result is shorter, or empty, only where the object ends. Fails with ABSENT for an unknown key. */
+    /**
+     * Reads up to {@code lengthMax} bytes. The result is shorter, or empty, only where the object ends. Fails with
+     * ABSENT for an unknown key.
+     */
     Promise<byte[]> get(String key, long position, int lengthMax, Loop loop);
 
     /**
@@ -34,8 +41,9 @@ public interface ObjectStore extends AutoCloseable {
     Promise<Page> list(String prefix, @Nullable String token, Loop loop);
 
     /**
-     * Like {@link #list}, but returns one item for each directory directly below {@code prefix}, however many objects it has. The key of
-     * an item ends with {@code /}, and its size and time are 0. A store may also list empty directories.
+     * Like {@link #list}, but returns one item for each directory directly below {@code prefix}, however many objects
+     * it has. The key of an item ends with {@code /}, and its size and time are 0. A store may also list empty
+     * directories.
      */
     Promise<Page> listDirectories(String prefix, @Nullable String token, Loop loop);
 

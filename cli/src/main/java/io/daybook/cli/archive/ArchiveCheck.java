@@ -29,7 +29,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook archive check}: runs a {@link ObjectAudit} for one stream at a time, and prints each finding immediately. */
+/**
+ * {@code daybook archive check}: runs a {@link ObjectAudit} for one stream at a time, and prints each finding
+ * immediately.
+ */
 @Command(
         name = "check",
         description = {

@@ -9,7 +9,10 @@ import io.daybook.stream.metadata.StreamMetadata;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** One stream in the output of {@code archive status} and {@code archive run}. It has no figures if it is unreadable or was never archived. */
+/**
+ * One stream in the output of {@code archive status} and {@code archive run}. It has no figures if it is unreadable or
+ * was never archived.
+ */
 record ArchiveRow(
         String stream,
         String id,

@@ -38,7 +38,10 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A command's blocking access to the archive of a namespace and to the metadata of its streams. Confined to the command's thread. */
+/**
+ * A command's blocking access to the archive of a namespace and to the metadata of its streams. Confined to the
+ * command's thread.
+ */
 final class ArchiveSession implements AutoCloseable {
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int PARALLELISM = 32;
@@ -130,7 +133,10 @@ final class ArchiveSession implements AutoCloseable {
                 .change(mutation, Deadline.after(loop.clock(), METADATA_TIMEOUT), () -> true));
     }
 
-    /** Visits the streams that may have objects, including deleted ones. The callbacks run on the loop, and must not block. */
+    /**
+     * Visits the streams that may have objects, including deleted ones. The callbacks run on the loop, and must not
+     * block.
+     */
     void forEachArchived(Consumer<StreamMetadata> action, BiConsumer<StreamId, StreamException> onUnreadable) {
         for (String bucket : children(layout.streams())) {
             List<StreamId> ids = children(layout.streams() + "/" + bucket).stream()

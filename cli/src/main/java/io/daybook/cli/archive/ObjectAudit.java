@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares the objects of one stream with its metadata.
  *
- * <p>Workers may run meanwhile, so the metadata is read before and after the store. A worker registers a copy before it writes, and never
- * registers an id again. A copy that was seen in the store and is unlisted afterwards therefore stays unlisted. A copy
- * counts as damaged only if a segment had it both times.
+ * <p>Workers may run meanwhile, so the metadata is read before and after the store. A worker registers a copy before it
+ * writes, and never registers an id again. A copy that was seen in the store and is unlisted afterwards therefore stays
+ * unlisted. A copy counts as damaged only if a segment had it both times.
  *
  * @param stream the later metadata, or null if the namespace has no such stream
  * @param infoProblem why the {@code info} cannot be read although it has been written
@@ -150,7 +150,10 @@ record ObjectAudit(
         return risks;
     }
 
-    /** Returns whether the records of a copy are truncated, or whether the stream has an intact copy of the same segment or of its replacement. */
+    /**
+     * Returns whether the records of a copy are truncated, or whether the stream has an intact copy of the same segment
+     * or of its replacement.
+     */
     private static boolean isRedundant(SegmentInfo copy, StreamMetadata stream, Predicate<String> isIntact) {
         if (copy.endOffset() <= stream.head()) {
             return true;

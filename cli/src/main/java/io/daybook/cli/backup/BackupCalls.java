@@ -97,7 +97,10 @@ public final class BackupCalls {
                 .join();
     }
 
-    /** Holds the streams with {@code hold}, which is {@link Reconciliation#holdInPlace} or {@link Reconciliation#forceHoldInPlace}. */
+    /**
+     * Holds the streams with {@code hold}, which is {@link Reconciliation#holdInPlace} or
+     * {@link Reconciliation#forceHoldInPlace}.
+     */
     static void holdInPlace(
             Connection connection, WriterConfig settings, Function<Reconciliation, Promise<Void>> hold) {
         try (RepairAccess access = connection.retryingRepairs()) {
@@ -107,8 +110,9 @@ public final class BackupCalls {
     }
 
     /**
-     * Reconciles the streams with the running bookies, and prints the rows that concern streams. If a rollback is pending, first holds the streams
-     * and waits for the reports of the bookies. Only {@code cluster restore} releases them despite a loss.
+     * Reconciles the streams with the running bookies, and prints the rows that concern streams. If a rollback is
+     * pending, first holds the streams and waits for the reports of the bookies. Only {@code cluster restore} releases
+     * them despite a loss.
      */
     public static void repair(Connection connection, WriterConfig settings, boolean acceptDataLoss) {
         RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop())

@@ -87,7 +87,10 @@ final class ResumeGcCommand extends ConnectedCommand {
         return ExitCode.OK;
     }
 
-    /** Fails if ledgers or archived segments outside the streams hold the only copies of records, unless {@code --accept-data-loss} is given. */
+    /**
+     * Fails if ledgers or archived segments outside the streams hold the only copies of records, unless
+     * {@code --accept-data-loss} is given.
+     */
     private void verifyStreams(Findings findings) {
         findings.needed().forEach(row -> System.err.printf("%s: %s%n", row.subject(), row.reason()));
         if (!findings.needed().isEmpty() && !acceptDataLoss) {

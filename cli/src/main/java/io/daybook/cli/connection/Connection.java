@@ -196,7 +196,10 @@ public final class Connection implements AutoCloseable {
         return archive;
     }
 
-    /** Returns the metadata of a namespace's streams, with its archive, which runs on {@link #loop} until this connection is closed. */
+    /**
+     * Returns the metadata of a namespace's streams, with its archive, which runs on {@link #loop} until this
+     * connection is closed.
+     */
     public StreamNodes streamNodes(String root, String name) {
         StreamNodes nodes = new StreamNodes(
                         store(), binding(root, name).resolve().join())

@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /**
- * The archive in the data directory of {@code daybook dev}. The metadata has its absolute path, which is wrong once the data directory has been moved
- * or copied. A file lists all paths that it has had, to distinguish them from a location that the user has chosen.
+ * The archive in the data directory of {@code daybook dev}. The metadata has its absolute path, which is wrong once the
+ * data directory has been moved or copied. A file lists all paths that it has had, to distinguish them from a location
+ * that the user has chosen.
  */
 final class DevArchive {
     private final Connection connection;
@@ -43,7 +44,10 @@ final class DevArchive {
         this.features = new NamespaceFeatures(connection.store(), layout, connection.loop());
     }
 
-    /** Points the metadata at this data directory. Must precede any use of the archive, or a copy would change the original's objects. */
+    /**
+     * Points the metadata at this data directory. Must precede any use of the archive, or a copy would change the
+     * original's objects.
+     */
     void relocate() throws IOException {
         ArchiveLocation stored = features.archiveLocation().join();
         if (!stored.getUri().equals(location) && paths().contains(stored.getUri())) {
@@ -63,7 +67,10 @@ final class DevArchive {
         }
     }
 
-    /** Creates the archive if the namespace has none. Never enables the feature, so that an earlier release can still open its data directory. */
+    /**
+     * Creates the archive if the namespace has none. Never enables the feature, so that an earlier release can still
+     * open its data directory.
+     */
     void createIfPermitted() throws IOException {
         // A new namespace gets its features when it is bound.
         boolean isDefault = connection

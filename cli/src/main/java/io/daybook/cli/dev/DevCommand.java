@@ -215,7 +215,10 @@ public final class DevCommand implements Callable<Integer> {
         }
     }
 
-    /** A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts on such metadata. */
+    /**
+     * A directory that was copied while it was in use can have metadata that is older than its bookies. No proxy starts
+     * on such metadata.
+     */
     private ProxyProcess startProxy(
             String uri, ClientConfig client, ClientOptions.Settings clientSettings, ProxyConfig proxy, Path directory)
             throws IOException {

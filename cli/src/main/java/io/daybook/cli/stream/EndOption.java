@@ -81,8 +81,8 @@ final class EndOption {
     }
 
     /**
-     * Returns where a read ends that has skipped holes on its way to {@code limit}. Without {@code --to}, it includes the newer records
-     * for which compaction may have removed those in the holes, so that no key is missing.
+     * Returns where a read ends that has skipped holes on its way to {@code limit}. Without {@code --to}, it includes
+     * the newer records for which compaction may have removed those in the holes, so that no key is missing.
      */
     long afterHoles(LogStream stream, long limit) {
         return isGiven()

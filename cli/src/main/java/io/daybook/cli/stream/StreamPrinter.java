@@ -173,8 +173,8 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     }
 
     /**
-     * Starts to read at most {@code countMax} records before the offset {@code end}. The batch is empty if the read times
-     * out or finds only a hole. If {@code end} is in a hole, the reader moves beyond it.
+     * Starts to read at most {@code countMax} records before the offset {@code end}. The batch is empty if the read
+     * times out or finds only a hole. If {@code end} is in a hole, the reader moves beyond it.
      */
     static CompletableFuture<Records> readBefore(StreamReader reader, long end, long countMax) {
         int count = (int) Math.min(BATCH_RECORDS_MAX, Math.min(countMax, end - reader.offset()));
@@ -188,7 +188,10 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                         read.batches()));
     }
 
-    /** Waits for a read of {@code reader}, prints and flushes its records, and commits up to {@code end} if there is a cursor. */
+    /**
+     * Waits for a read of {@code reader}, prints and flushes its records, and commits up to {@code end} if there is a
+     * cursor.
+     */
     final Records printNext(StreamReader reader, CompletableFuture<Records> read, long end) {
         ConsumedCursor consumed = cursor;
         if (consumed == null) {

@@ -109,7 +109,8 @@ final class StreamRead extends StreamPrinter {
     }
 
     /**
-     * Prints the records that are readable without knowing the tail. Returns whether that satisfied {@code --count} or {@code --to}.
+     * Prints the records that are readable without knowing the tail. Returns whether that satisfied {@code --count} or
+     * {@code --to}.
      */
     private boolean printBeforeFailure(
             LogStream stream, StartPosition start, long end, CompletionException unknownTail) {

@@ -71,7 +71,9 @@ public final class DlsnSearch {
         return found.isEmpty() ? null : CopiedRecords.dlsnOf(found.get(0));
     }
 
-    /** Returns the first offset in the range whose record was not copied from before {@code dlsn}, or else {@code end}. */
+    /**
+     * Returns the first offset in the range whose record was not copied from before {@code dlsn}, or else {@code end}.
+     */
     static long offsetOf(LogStream stream, Dlsn dlsn, long from, long end) {
         long low = from;
         long high = end;

@@ -31,7 +31,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the stream's side of a copy on a real cluster. Record N has the DLSN 1:2N:0, so there are gaps between DLSNs. */
+/**
+ * Tests the stream's side of a copy on a real cluster. Record N has the DLSN 1:2N:0, so there are gaps between DLSNs.
+ */
 class TargetStreamTest {
     private static final String ORIGIN = "distributedlog://source/logs/a";
 

@@ -35,7 +35,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Describes streams from the archive alone. Confined to the archive's loop; promises fail as the reads of {@link Archive} do. */
+/**
+ * Describes streams from the archive alone. Confined to the archive's loop; promises fail as the reads of
+ * {@link Archive} do.
+ */
 public record ArchiveCatalog(Archive archive) {
     private static final Pattern STREAM_KEY = Pattern.compile(ArchiveFormat.STREAMS + "(?!0+/)([0-9a-f]{16})/.*");
     private static final int PARALLELISM = 16;
@@ -45,15 +48,17 @@ public record ArchiveCatalog(Archive archive) {
      *
      * @param segment the segment as an evicted one
      * @param own whether the current generation has made it
-     * @param head a lower bound of the stream's head. It is 0 unless the copy is {@code own}, because the cluster of an earlier generation
-     *     may have continued the stream with other records, and truncated those.
+     * @param head a lower bound of the stream's head. It is 0 unless the copy is {@code own}, because the cluster of an
+     *     earlier generation may have continued the stream with other records, and truncated those.
      * @param complete whether all its objects are listed with their full size
      */
     public record Copy(SegmentInfo segment, boolean own, long head, boolean complete, long writtenMillis) {}
 
     /** @param damaged the reason for each copy whose index exists, but is invalid */
     public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {
-        /** Returns what is wrong with the copies of {@code segments}, by copy. Damage within a block is not detected. */
+        /**
+         * Returns what is wrong with the copies of {@code segments}, by copy. Damage within a block is not detected.
+         */
         public Map<String, String> problems(List<SegmentInfo> segments) {
             Map<String, String> problems = new TreeMap<>();
             segments.stream()
@@ -78,7 +83,10 @@ public record ArchiveCatalog(Archive archive) {
         ObjectStore.@Nullable Item index;
     }
 
-    /** Opens the archive at a normalized location for reading. Fails with NotFound if there is none. The caller must close it. */
+    /**
+     * Opens the archive at a normalized location for reading. Fails with NotFound if there is none. The caller must
+     * close it.
+     */
     public static Promise<Archive> open(String uri, ArchiveConfig config, Loop loop) {
         ArchiveLocation.Builder location =
                 ArchiveLocation.newBuilder().setUri(uri).setReadOnly(true);
@@ -96,7 +104,10 @@ public record ArchiveCatalog(Archive archive) {
                 });
     }
 
-    /** Lists the streams that may have objects, including deleted ones. The cost does not depend on the size of the streams. */
+    /**
+     * Lists the streams that may have objects, including deleted ones. The cost does not depend on the size of the
+     * streams.
+     */
     public Promise<List<StreamId>> streams() {
         return archive.checkIdentity()
                 .thenCompose(right -> archive.directories(ArchiveFormat.STREAMS))
@@ -180,8 +191,9 @@ public record ArchiveCatalog(Archive archive) {
     }
 
     /**
-     * Builds the metadata of a stream. Copies are chosen by descending version, and offsets between them become LOST segments. The stream is
-     * sealed only if the copies reach its end. The {@code info} must have been read after the copies, because it is written before deletions.
+     * Builds the metadata of a stream. Copies are chosen by descending version, and offsets between them become LOST
+     * segments. The stream is sealed only if the copies reach its end. The {@code info} must have been read after the
+     * copies, because it is written before deletions.
      */
     public static StreamMetadata metadata(ArchiveStreamInfo info, List<Copy> copies) {
         StreamRecord.Builder stream = info.getStream().toBuilder();
@@ -243,7 +255,10 @@ public record ArchiveCatalog(Archive archive) {
         return chosen.values();
     }
 
-    /** Missing offsets need a segment number of their own. A lower epoch shows the segment of a cluster that has been replaced. */
+    /**
+     * Missing offsets need a segment number of their own. A lower epoch shows the segment of a cluster that has been
+     * replaced.
+     */
     private static boolean precedes(SegmentInfo first, SegmentInfo second) {
         return first.endOffset() <= second.startOffset()
                 && first.epoch() <= second.epoch()

@@ -33,10 +33,11 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Gives a namespace its archive, or changes its location or owner. {@link #plan} only reads. {@link #apply} deletes no copy and changes no evicted
- * segment, so another change can undo it. Both can be repeated after a failure.
+ * Gives a namespace its archive, or changes its location or owner. {@link #plan} only reads. {@link #apply} deletes no
+ * copy and changes no evicted segment, so another change can undo it. Both can be repeated after a failure.
  *
- * <p>Thread safety: thread-safe. Promises complete on the loop, and fail with a StreamException, a MetaException or an {@link ObjectStoreException}.
+ * <p>Thread safety: thread-safe. Promises complete on the loop, and fail with a StreamException, a MetaException or an
+ * {@link ObjectStoreException}.
  */
 public final class ArchiveSetup {
     private final MetaStore store;
@@ -87,7 +88,9 @@ public final class ArchiveSetup {
 
     // ---- planning
 
-    /** Checks whether the archive may be at {@code uri}, which must be {@linkplain ObjectStores#normalize normalized}. */
+    /**
+     * Checks whether the archive may be at {@code uri}, which must be {@linkplain ObjectStores#normalize normalized}.
+     */
     public Promise<Change> plan(String uri, Mode mode) {
         return checked(
                 mode,
@@ -216,7 +219,9 @@ public final class ArchiveSetup {
                 .build();
     }
 
-    /** The id is derived from what identifies the namespace, so that repeated and concurrent runs write the same object. */
+    /**
+     * The id is derived from what identifies the namespace, so that repeated and concurrent runs write the same object.
+     */
     private Promise<ArchiveLocation> newLocation(ArchiveLocation current, String uri) {
         return store.get(layout.config(), loop).thenApply(node -> {
             String seed = String.join(
@@ -251,7 +256,10 @@ public final class ArchiveSetup {
                 .thenApply(done -> keys.stream().findFirst());
     }
 
-    /** Fails if evicted segments are left behind. Only a replacement takes a current store that cannot be read to be destroyed. */
+    /**
+     * Fails if evicted segments are left behind. Only a replacement takes a current store that cannot be read to be
+     * destroyed.
+     */
     private Promise<Void> checkCopies(Change change, Mode mode) {
         SortedSet<String> left = new TreeSet<>(change.unreadable());
         String from = change.current().getUri();

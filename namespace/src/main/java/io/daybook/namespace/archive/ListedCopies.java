@@ -49,7 +49,9 @@ final class ListedCopies {
         this.loop = loop;
     }
 
-    /** Describes the evicted segments that have no complete copy in {@code archive}. Null stands for an empty archive. */
+    /**
+     * Describes the evicted segments that have no complete copy in {@code archive}. Null stands for an empty archive.
+     */
     Promise<SortedSet<String>> unreadableIn(@Nullable Archive archive) {
         return compare(archive, false);
     }

@@ -18,8 +18,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The locations that a namespace's archive has had, in a system stream, from which a restore recovers one that its backup lacks. A location is
- * appended before it is stored in the metadata, and again afterwards. The key of a record tells the two apart.
+ * The locations that a namespace's archive has had, in a system stream, from which a restore recovers one that its
+ * backup lacks. A location is appended before it is stored in the metadata, and again afterwards. The key of a record
+ * tells the two apart.
  */
 public final class LocationLog {
     public static final String STREAM = ".archive";
@@ -56,7 +57,8 @@ public final class LocationLog {
     }
 
     /**
-     * Returns the locations that may have been in use last. There are several if a change was interrupted, and none without an archive.
+     * Returns the locations that may have been in use last. There are several if a change was interrupted, and none
+     * without an archive.
      *
      * @param stored the location in the restored metadata, or the default instance
      * @param records the readable records, in order

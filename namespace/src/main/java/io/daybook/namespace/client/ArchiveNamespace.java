@@ -37,10 +37,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only namespace of the streams in an archive, which needs no cluster. Deleted streams are hidden. If two streams have one name, the newer one
- * keeps it. Every stream can also be opened by its id, which is the only name of one whose {@code info} is unreadable.
+ * A read-only namespace of the streams in an archive, which needs no cluster. Deleted streams are hidden. If two
+ * streams have one name, the newer one keeps it. Every stream can also be opened by its id, which is the only name of
+ * one whose {@code info} is unreadable.
  *
- * <p>Thread safety: thread-safe. The state belongs to the archive's loop, on which futures complete and problems are reported.
+ * <p>Thread safety: thread-safe. The state belongs to the archive's loop, on which futures complete and problems are
+ * reported.
  *
  * @hidden
  */

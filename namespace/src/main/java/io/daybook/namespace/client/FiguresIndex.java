@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is read again
- * after an event for it or its cursors. The tail of an open segment causes no event, so such a stream is queried from its bookies. If there
- * are many of those, the ones whose tail stands still are queried less and less often. Reads from the metadata store
- * are rate-limited, because a lost connection invalidates all streams at the same time.
+ * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is
+ * read again after an event for it or its cursors. The tail of an open segment causes no event, so such a stream is
+ * queried from its bookies. If there are many of those, the ones whose tail stands still are queried less and less
+ * often. Reads from the metadata store are rate-limited, because a lost connection invalidates all streams at the same
+ * time.
  *
  * <p>Thread safety: confined to the main loop.
  */

@@ -377,7 +377,9 @@ record NamedStream(
                 });
     }
 
-    /** Warns if the cluster is too small for a new stream. That is no error, because more bookies may be about to start. */
+    /**
+     * Warns if the cluster is too small for a new stream. That is no error, because more bookies may be about to start.
+     */
     Promise<Void> reportIfUnplaceable(StreamConfig config) {
         return ReplicationCheck.clusterSize(components.ledgers(), loop()).thenCompose(bookies -> {
             String problem = ReplicationCheck.problem(name, config.replication(), bookies);
@@ -464,8 +466,8 @@ record NamedStream(
     }
 
     /**
-     * A restore loses the cursors that are newer than its backup. If such a cursor is created again at the tail, its consumer would
-     * skip records, so during a restore it starts where the backup ends.
+     * A restore loses the cursors that are newer than its backup. If such a cursor is created again at the tail, its
+     * consumer would skip records, so during a restore it starts where the backup ends.
      */
     private CompletableFuture<Long> startAfterRestore(StreamMetadata metadata, StartPosition start, long offset) {
         long backupEnd =

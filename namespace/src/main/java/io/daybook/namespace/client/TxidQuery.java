@@ -98,7 +98,10 @@ final class TxidQuery {
                 }));
     }
 
-    /** Returns the first txid, or an upper bound of it that is below {@code txid}, so that a reader of newer records does not need the archive. */
+    /**
+     * Returns the first txid, or an upper bound of it that is below {@code txid}, so that a reader of newer records
+     * does not need the archive.
+     */
     private Promise<OptionalLong> firstOrBound(Tail tail, long txid) {
         SegmentInfo oldest =
                 ArchiveState.evictedAt(tail.metadata(), tail.metadata().head());

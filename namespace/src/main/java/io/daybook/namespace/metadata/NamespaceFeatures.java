@@ -78,7 +78,10 @@ public final class NamespaceFeatures {
                 .thenApply(node -> policy(node).getArchive());
     }
 
-    /** Changes the location of the archive, unless it is no longer {@code expected}. Completes with the resulting location. */
+    /**
+     * Changes the location of the archive, unless it is no longer {@code expected}. Completes with the resulting
+     * location.
+     */
     public Promise<ArchiveLocation> setArchiveLocation(ArchiveLocation expected, ArchiveLocation next) {
         return new ConditionalWrites(store)
                 .update(
@@ -162,7 +165,8 @@ public final class NamespaceFeatures {
     }
 
     /**
-     * Checks that a stream may get a configuration. Fails with Unsupported if that turns compaction or archiving on, and the namespace or the owner lacks the feature.
+     * Checks that a stream may get a configuration. Fails with Unsupported if that turns compaction or archiving on,
+     * and the namespace or the owner lacks the feature.
      *
      * @param current the stream, or null for a new one
      */

@@ -156,7 +156,9 @@ public final class StreamDirectory {
                 });
     }
 
-    /** Throws Invalid if the stream is a partition of a larger topic, whose partitions are named and deleted together. */
+    /**
+     * Throws Invalid if the stream is a partition of a larger topic, whose partitions are named and deleted together.
+     */
     private static void checkStandalone(String verb, StreamMetadata stream) {
         if (TopicMetadata.hasSiblings(stream)) {
             throw new StreamException.Invalid(
@@ -170,9 +172,9 @@ public final class StreamDirectory {
     }
 
     /**
-     * Renames a stream. Also succeeds if the stream already has the new name; a rename to its own name confirms a contested name. Fails with NotFound if it has neither
-     * name, with AlreadyExists if another stream has the new name, and with Invalid if the stream belongs to a
-     * topic with several partitions.
+     * Renames a stream. Also succeeds if the stream already has the new name; a rename to its own name confirms a
+     * contested name. Fails with NotFound if it has neither name, with AlreadyExists if another stream has the new
+     * name, and with Invalid if the stream belongs to a topic with several partitions.
      */
     public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
@@ -296,7 +298,10 @@ public final class StreamDirectory {
         }
     }
 
-    /** Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less protection. */
+    /**
+     * Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less
+     * protection.
+     */
     private Promise<Void> checkTopicLags(StreamMetadata stream, CompactionPolicy next) {
         if (next.equals(CompactionPolicy.OFF) || !stream.config().compaction().equals(CompactionPolicy.OFF)) {
             return loop.completed(null);

@@ -46,8 +46,8 @@ public final class StreamNodes implements StreamMetadataStore {
     private static final int NO_VERSION = -1;
 
     /**
-     * What each restore adds to the versions that this class returns. The versions of nodes start at 0 again, and a change that was derived
-     * from the lost metadata must not match them.
+     * What each restore adds to the versions that this class returns. The versions of nodes start at 0 again, and a
+     * change that was derived from the lost metadata must not match them.
      */
     private static final int VERSIONS_PER_GENERATION = 1 << 20;
 
@@ -92,7 +92,10 @@ public final class StreamNodes implements StreamMetadataStore {
         this.segmentsMax = segmentsMax;
     }
 
-    /** Returns a store that also reaches the namespace's {@link #archive}, which runs on {@code loop}. The caller closes that archive. */
+    /**
+     * Returns a store that also reaches the namespace's {@link #archive}, which runs on {@code loop}. The caller closes
+     * that archive.
+     */
     @Internal
     public StreamNodes withArchive(ArchiveConfig config, Metrics metrics, Loop loop) {
         return new StreamNodes(

@@ -58,8 +58,9 @@ final class TopicConfigFormat {
     }
 
     /**
-     * Returns the configuration to store for the end of a suspension. Only earlier releases need a copy of the protection of
-     * unread records. They cannot open a compacted stream, where the copy would undo a native client's removal of it.
+     * Returns the configuration to store for the end of a suspension. Only earlier releases need a copy of the
+     * protection of unread records. They cannot open a compacted stream, where the copy would undo a native client's
+     * removal of it.
      */
     private static StreamConfig toResume(TopicConfig config) {
         StreamConfig stream = config.stream();

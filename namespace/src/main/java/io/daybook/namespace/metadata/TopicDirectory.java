@@ -140,8 +140,8 @@ public final class TopicDirectory {
     }
 
     /**
-     * Turns compaction on or off if the cleanup policy gains or loses {@code compact}. A topic that had this policy before
-     * the namespace permitted compaction therefore keeps its records, whichever configs are set again.
+     * Turns compaction on or off if the cleanup policy gains or loses {@code compact}. A topic that had this policy
+     * before the namespace permitted compaction therefore keeps its records, whichever configs are set again.
      */
     private static TopicConfig followCleanup(
             TopicConfig.Cleanup before, CompactionPolicy stored, TopicConfig next, Permitted permitted) {
@@ -297,7 +297,10 @@ public final class TopicDirectory {
                                 Async.forEach(loop, transactions, 1, transaction -> store.multi(transaction, loop))));
     }
 
-    /** Gives all partitions the feature if the topic has it, or if {@code change} sets a new compression type that needs it. */
+    /**
+     * Gives all partitions the feature if the topic has it, or if {@code change} sets a new compression type that needs
+     * it.
+     */
     private static UnaryOperator<TopicConfig> addingKafkaBatches(
             StreamMetadata first, UnaryOperator<TopicConfig> change) {
         TopicConfig before = TopicConfigFormat.read(first);

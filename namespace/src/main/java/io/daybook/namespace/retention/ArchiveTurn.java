@@ -37,8 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A limited amount of the work in a stream's {@link ArchivePlan}: it writes the {@code info}, deletes, copies and evicts. A failed step does not
- * stop the others, because a full store still deletes, and one that refuses deletions may still accept copies.
+ * A limited amount of the work in a stream's {@link ArchivePlan}: it writes the {@code info}, deletes, copies and
+ * evicts. A failed step does not stop the others, because a full store still deletes, and one that refuses deletions
+ * may still accept copies.
  *
  * <p>Thread safety: confined to the worker's loop, which is also that of the archive.
  */
@@ -68,7 +69,10 @@ final class ArchiveTurn {
     private ArchivePlan plan;
     private @Nullable Exception firstFailure;
 
-    /** If a restore may have invalidated {@code plan}, {@code handle} must refuse changes and {@code wanted} must return false. */
+    /**
+     * If a restore may have invalidated {@code plan}, {@code handle} must refuse changes and {@code wanted} must return
+     * false.
+     */
     ArchiveTurn(
             Archive archive,
             Rewrites rewrites,
@@ -243,7 +247,9 @@ final class ArchiveTurn {
                 .thenCompose(done -> change(ArchiveMutations.collected(deleted)));
     }
 
-    /** Deletes some copies of a deleted stream, including unlisted ones. Once none is left, deletes the {@code info}. */
+    /**
+     * Deletes some copies of a deleted stream, including unlisted ones. Once none is left, deletes the {@code info}.
+     */
     private Promise<Void> purge() {
         if (!plan.isPurgeDue() && !(plan.isDeleted() && firstFailure != null && plan.mayDeleteWithoutInfo())) {
             return loop.completed(null);

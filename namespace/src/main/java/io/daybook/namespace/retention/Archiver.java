@@ -43,9 +43,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Schedules the archiving of one worker's streams. A <em>visit</em> follows each change of a stream and each time at which its
- * {@link ArchivePlan} changes, and queues an {@link ArchiveTurn} if one is due. Turns run one at a time, because each buffers an object.
- * Everything that must survive a crash is in the streams' metadata. Without an archive, it sends no requests.
+ * Schedules the archiving of one worker's streams. A <em>visit</em> follows each change of a stream and each time at
+ * which its {@link ArchivePlan} changes, and queues an {@link ArchiveTurn} if one is due. Turns run one at a time,
+ * because each buffers an object. Everything that must survive a crash is in the streams' metadata. Without an archive,
+ * it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -59,7 +60,10 @@ final class Archiver {
     /** How often a continuing failure is stored again. Each change of the metadata wakes the stream's readers. */
     private static final Duration FAILURE_REPORT_INTERVAL = Duration.ofMinutes(2);
 
-    /** A stream that fails by itself waits this many times as long as its turn has taken, so that it delays the others little. */
+    /**
+     * A stream that fails by itself waits this many times as long as its turn has taken, so that it delays the others
+     * little.
+     */
     private static final int WASTED_TIME_FACTOR = 10;
 
     /** The closed segments of a stream that wait for a copy, and whether its last turn has failed. */

@@ -135,7 +135,10 @@ final class CompactionPass {
                 });
     }
 
-    /** A pass over more segments than the garbage list can take would never finish if it started again instead of waiting. */
+    /**
+     * A pass over more segments than the garbage list can take would never finish if it started again instead of
+     * waiting.
+     */
     private Promise<StreamMetadata> awaitGarbageSpace(StreamMetadata stream, long position, Deadline deadline) {
         List<SegmentInfo> run = nextRun(stream, position);
         return run.isEmpty() || Rewrites.canStart(stream, run) || !isWanted(stream) || deadline.expired(loop.clock())
@@ -176,7 +179,10 @@ final class CompactionPass {
         return true;
     }
 
-    /** Limits the rate, and ends a pass that can no longer commit. Also reports the progress, but only to a request, because each change of the metadata wakes the readers. */
+    /**
+     * Limits the rate, and ends a pass that can no longer commit. Also reports the progress, but only to a request,
+     * because each change of the metadata wakes the readers.
+     */
     private Promise<Void> pace(long bytes) {
         Promise<Void> paced = rewrites.pace(bytes);
         if (!nextReport.expired(loop.clock())) {

@@ -14,7 +14,8 @@ import java.util.stream.LongStream;
  * Decides what the compaction of a stream has to do. All decisions are pure functions.
  *
  * @param nowMillis a lower bound of the current time
- * @param limit the end of the last segment that may be compacted; records from here on are not removed, and remove no others
+ * @param limit the end of the last segment that may be compacted; records from here on are not removed, and remove no
+ *     others
  * @param awaitsCopy whether the limit rises once the next segment is in the archive
  */
 record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean awaitsCopy) {

@@ -43,11 +43,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the background maintenance of a namespace. It maintains streams, whichever process owns them, purges deleted
- * streams, and deletes orphaned ledgers. A failure for one stream is logged, does not affect the others, and is retried.
+ * streams, and deletes orphaned ledgers. A failure for one stream is logged, does not affect the others, and is
+ * retried.
  *
- * <p>Streams are maintained at the times of the {@link MaintenanceSchedule}, which follows their changes. A sweep over all
- * streams builds that schedule after an election or a lost connection, and otherwise runs slowly, as a safety net. If the
- * store does not report changes, every sweep runs at full speed. A frequent task maintains the streams in the
+ * <p>Streams are maintained at the times of the {@link MaintenanceSchedule}, which follows their changes. A sweep over
+ * all streams builds that schedule after an election or a lost connection, and otherwise runs slowly, as a safety net.
+ * If the store does not report changes, every sweep runs at full speed. A frequent task maintains the streams in the
  * {@link TruncationQueue} and those whose writer seems dead.
  *
  * <p>Several processes may run a janitor, but only the winner of a {@link LeaderElection} starts any work. The election
@@ -63,7 +64,9 @@ public final class Janitor implements AutoCloseable {
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
     private static final int PARTITION_PARALLELISM = 16;
 
-    /** A purge takes a dozen requests, so one at a time would fall behind applications that delete streams concurrently. */
+    /**
+     * A purge takes a dozen requests, so one at a time would fall behind applications that delete streams concurrently.
+     */
     private static final int PURGE_PARALLELISM = 16;
 
     /** The pause between two sweeps while events report all changes. */
@@ -214,7 +217,8 @@ public final class Janitor implements AutoCloseable {
     }
 
     /**
-     * Also copies the namespace's defaults, access rules and group offsets to its archive, whenever this janitor is elected.
+     * Also copies the namespace's defaults, access rules and group offsets to its archive, whenever this janitor is
+     * elected.
      *
      * @hidden
      */
@@ -327,7 +331,9 @@ public final class Janitor implements AutoCloseable {
                 : loop.completed(null);
     }
 
-    /** A round finishes a purge only on its own connection, because a restore can bring back what it has deleted so far. */
+    /**
+     * A round finishes a purge only on its own connection, because a restore can bring back what it has deleted so far.
+     */
     private Promise<Void> runRound() {
         long session = streams.sessionId();
         long connection = store.connectionId();

@@ -113,7 +113,8 @@ final class LedgerCollector {
      * Deletes the ledgers of a deleted stream that are due.
      *
      * @param deletedMillis when the stream was deleted, which starts the deletion delay of its segments
-     * @return a promise of whether all ledgers of the stream are gone, and a worker has deleted its objects in the archive
+     * @return a promise of whether all ledgers of the stream are gone, and a worker has deleted its objects in the
+     *     archive
      */
     Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis) {
         BooleanSupplier sameSession = sameSession();

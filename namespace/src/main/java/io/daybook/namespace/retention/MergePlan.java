@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Chooses small adjacent segments to merge. Each new writer starts a segment, so short-lived writers leave many, and each
- * costs a ledger and a descriptor that every reader loads. The choice is a pure function.
+ * Chooses small adjacent segments to merge. Each new writer starts a segment, so short-lived writers leave many, and
+ * each costs a ledger and a descriptor that every reader loads. The choice is a pure function.
  */
 final class MergePlan {
     static final int SEGMENTS_MIN = 16;
@@ -119,7 +119,10 @@ final class MergePlan {
         return List.copyOf(run);
     }
 
-    /** A recently fenced writer resolves its appends by the end of its epoch. If its last segment was empty, that segment is missing. */
+    /**
+     * A recently fenced writer resolves its appends by the end of its epoch. If its last segment was empty, that
+     * segment is missing.
+     */
     private static boolean mayJoin(SegmentInfo first, SegmentInfo second, long closedBeforeMillis) {
         long epochs = second.firstEpoch() - first.epoch();
         boolean fenced =
@@ -140,8 +143,8 @@ final class MergePlan {
     }
 
     /**
-     * Only a segment's own times can show that its writer had a slow clock, and keep its records from being deleted early; see
-     * {@link SegmentTimes}.
+     * Only a segment's own times can show that its writer had a slow clock, and keep its records from being deleted
+     * early; see {@link SegmentTimes}.
      */
     static boolean hasTrueTimes(SegmentInfo segment) {
         long tolerance = CheckedClock.TOLERANCE.toMillis();

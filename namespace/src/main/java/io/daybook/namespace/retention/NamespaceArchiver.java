@@ -26,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the archive's {@code namespace} object current. A newly elected janitor reads the object once, so that a failover causes no extra write.
+ * Keeps the archive's {@code namespace} object current. A newly elected janitor reads the object once, so that a
+ * failover causes no extra write.
  *
  * <p>Thread safety: confined to the archive's loop, except {@link #start} and {@link #close}.
  */

@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Maps keys to their newest offsets, in one array with linear probing. A slot has 128 bits of the key's SHA-256, and the
- * offset plus 1. A random salt keeps clients from constructing collisions.
+ * Maps keys to their newest offsets, in one array with linear probing. A slot has 128 bits of the key's SHA-256, and
+ * the offset plus 1. A random salt keeps clients from constructing collisions.
  *
- * <p>Hashing takes most of a pass. A bit for each of the first offsets therefore records whether a newer record has been mapped, so that
- * those keys are hashed only once. Not thread-safe.
+ * <p>Hashing takes most of a pass. A bit for each of the first offsets therefore records whether a newer record has
+ * been mapped, so that those keys are hashed only once. Not thread-safe.
  */
 final class NewestOffsets {
 

@@ -42,8 +42,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the commands that delete records from a stream: truncate, compact and force-close. The {@link Janitor} frees the
- * space later.
+ * Executes the commands that delete records from a stream: truncate, compact and force-close. The {@link Janitor} frees
+ * the space later.
  *
  * <p>Thread safety: methods may be called from any thread; their promises complete on the loop.
  */
@@ -82,8 +82,9 @@ public final class RecordDeletion {
     }
 
     /**
-     * Returns a condition for {@link #truncateIf} that rejects the truncation if the stream may have been restored after this call. A
-     * restore can shorten a stream, so an offset that was looked up before it may be beyond the tail.
+     * Returns a condition for {@link #truncateIf} that rejects the truncation if the stream may have been restored
+     * after this call. A restore can shorten a stream, so an offset that was looked up before it may be beyond the
+     * tail.
      */
     public Function<StreamMetadata, @Nullable StreamException> unlessRestoredLater() {
         long session = streams.sessionId();
@@ -98,8 +99,9 @@ public final class RecordDeletion {
     }
 
     /**
-     * Truncates a stream to {@code offset}, which must not be beyond the tail, unless {@code condition} returns a failure for its metadata.
-     * Adds the stream to the {@link TruncationQueue} in the same transaction. {@link ClusterClock#ready} must have completed.
+     * Truncates a stream to {@code offset}, which must not be beyond the tail, unless {@code condition} returns a
+     * failure for its metadata. Adds the stream to the {@link TruncationQueue} in the same transaction.
+     * {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> truncateIf(
             Function<StreamMetadata, @Nullable StreamException> condition, StreamId stream, long offset) {
@@ -154,8 +156,8 @@ public final class RecordDeletion {
     }
 
     /**
-     * Fails with Invalid if the archive has an intact copy of a whole segment, which must then not be given up. After a restore with a loss, a
-     * segment can be longer than its ledger, and so than its copy.
+     * Fails with Invalid if the archive has an intact copy of a whole segment, which must then not be given up. After a
+     * restore with a loss, a segment can be longer than its ledger, and so than its copy.
      *
      * @hidden
      */

@@ -38,9 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges small segments in the background, and runs a {@link KeyCompactor} and an {@link Archiver}. Every process with a janitor runs one, whether that janitor is elected or not.
- * The registered workers divide the buckets of streams among them by rendezvous hashing. If two of them choose the same
- * stream, one only wastes its work.
+ * Merges small segments in the background, and runs a {@link KeyCompactor} and an {@link Archiver}. Every process with
+ * a janitor runs one, whether that janitor is elected or not. The registered workers divide the buckets of streams
+ * among them by rendezvous hashing. If two of them choose the same stream, one only wastes its work.
  *
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
@@ -72,7 +72,10 @@ final class RewriteWorker implements AutoCloseable {
     private final LeaderElection registration;
     private final PeriodicTask rounds;
 
-    /** The ledgers of the runs that could not be merged. A damaged run would otherwise be copied in every round, and block the later ones. */
+    /**
+     * The ledgers of the runs that could not be merged. A damaged run would otherwise be copied in every round, and
+     * block the later ones.
+     */
     private final Cache<LedgerId, Deadline> postponed =
             Caches.builder().maximumSize(POSTPONED_LEDGERS_MAX).build();
 

@@ -34,7 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the merges, compaction passes and copies of one worker share: its id in the rewrite slots of streams, and its rate limit.
+ * What the merges, compaction passes and copies of one worker share: its id in the rewrite slots of streams, and its
+ * rate limit.
  *
  * <p>Thread safety: confined to the worker's loop, except {@link #setRate} and {@link #close}.
  */
@@ -96,7 +97,10 @@ final class Rewrites {
                 .isPresent();
     }
 
-    /** Returns the time before which a segment must have been closed, so that no writer resolves an append by its epoch any more. */
+    /**
+     * Returns the time before which a segment must have been closed, so that no writer resolves an append by its epoch
+     * any more.
+     */
     long settledBeforeMillis() {
         return clock.earliestMillis() - config.fencedDeleteDelay().toMillis();
     }
@@ -112,7 +116,10 @@ final class Rewrites {
                 && StreamMaintenance.canRewrite(stream, segments);
     }
 
-    /** A replacement brings evicted records back to the bookies until it is copied, so it waits if the archive is behind. */
+    /**
+     * A replacement brings evicted records back to the bookies until it is copied, so it waits if the archive is
+     * behind.
+     */
     static boolean canStart(StreamMetadata stream, List<SegmentInfo> run) {
         return canStart(stream, run.size())
                 && (!stream.config().archive().enabled()
@@ -151,7 +158,10 @@ final class Rewrites {
                 loop);
     }
 
-    /** Runs a rewrite, except during a restore. A failed one is cancelled at once if possible, because it keeps the janitor from trimming the stream. */
+    /**
+     * Runs a rewrite, except during a restore. A failed one is cancelled at once if possible, because it keeps the
+     * janitor from trimming the stream.
+     */
     Promise<StreamMetadata> attempt(StreamMetadata stream, Supplier<Promise<StreamMetadata>> rewrite) {
         return restore.unlessRestoring(
                 stream,
@@ -169,7 +179,10 @@ final class Rewrites {
                 loop);
     }
 
-    /** Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change the run. Completes with {@code duringRestore} if it may not. */
+    /**
+     * Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change
+     * the run. Completes with {@code duringRestore} if it may not.
+     */
     <T extends @Nullable Object> Promise<T> keepingTimes(
             StreamMetadataHandle handle,
             StreamMetadata stream,
@@ -212,7 +225,10 @@ final class Rewrites {
                 loop);
     }
 
-    /** Returns a handle that refuses changes in a later session, because a restore may have given the offsets to other records by then. */
+    /**
+     * Returns a handle that refuses changes in a later session, because a restore may have given the offsets to other
+     * records by then.
+     */
     StreamMetadataHandle handleInSession(StreamId stream) {
         long session = streams.sessionId();
         return new StreamMetadataHandle(

@@ -115,8 +115,9 @@ final class SegmentTimes {
     }
 
     /**
-     * Returns the change that must precede the replacement of {@code segments}. It stores the creation times of the ledgers that show a
-     * writer's slow clock, because a truncation by time would otherwise trust that writer's timestamps.
+     * Returns the change that must precede the replacement of {@code segments}. It stores the creation times of the
+     * ledgers that show a writer's slow clock, because a truncation by time would otherwise trust that writer's
+     * timestamps.
      */
     Promise<Mutation> beforeReplacing(StreamMetadata stream, List<SegmentInfo> segments) {
         Map<Long, Long> times = new TreeMap<>();

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Follows which streams one worker has to compact or to archive. It reports each stream of a bucket that the worker gains, and all its
- * streams if changes may have been missed. Otherwise it sends no requests.
+ * Follows which streams one worker has to compact or to archive. It reports each stream of a bucket that the worker
+ * gains, and all its streams if changes may have been missed. Otherwise it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */

@@ -11,6 +11,9 @@ import java.util.concurrent.CompletableFuture;
  */
 @Internal
 public interface EvictedTimes {
-    /** Estimates the timestamp of a record from the first and last one of its segment. Empty unless that segment is evicted. */
+    /**
+     * Estimates the timestamp of a record from the first and last one of its segment. Empty unless that segment is
+     * evicted.
+     */
     CompletableFuture<OptionalLong> estimateTimestamp(long offset);
 }

@@ -90,8 +90,9 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
     }
 
     /**
-     * Finds the timestamp of the oldest record that a consumer has not read and that still exists. The age of that record
-     * is the consumer's lag in time. This opens a reader, which costs more than a summary. For a record that is only in the archive, a direct client estimates the timestamp from the metadata instead.
+     * Finds the timestamp of the oldest record that a consumer has not read and that still exists. The age of that
+     * record is the consumer's lag in time. This opens a reader, which costs more than a summary. For a record that is
+     * only in the archive, a direct client estimates the timestamp from the metadata instead.
      *
      * @param stream the stream of the consumer
      * @param consumer a consumer from a summary of {@code stream}

@@ -326,7 +326,9 @@ class MisuseTest {
         return all;
     }
 
-    /** Returns copies of the record {@code valid} with one invalid component, as far as the constructor accepts them. */
+    /**
+     * Returns copies of the record {@code valid} with one invalid component, as far as the constructor accepts them.
+     */
     private static List<Object> withInvalidComponent(Class<?> record, Object valid, int depth) {
         RecordComponent[] parts = record.getRecordComponents();
         List<Object> all = new ArrayList<>();

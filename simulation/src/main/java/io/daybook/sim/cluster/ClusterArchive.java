@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The archive of a run: its creation, its faults and its checks. Two thirds of the runs have none, and then all methods do nothing. */
+/**
+ * The archive of a run: its creation, its faults and its checks. Two thirds of the runs have none, and then all methods
+ * do nothing.
+ */
 final class ClusterArchive {
     private final SimCluster cluster;
     private final Catalog catalog;
@@ -40,7 +43,9 @@ final class ClusterArchive {
         this.stepsUntilInit = random.below(3) < 2 ? -1 : Math.max(0, random.below(24) - 12);
     }
 
-    /** Creates the archive when that is due. Afterwards, it sometimes injects a fault or changes the policy of a stream. */
+    /**
+     * Creates the archive when that is due. Afterwards, it sometimes injects a fault or changes the policy of a stream.
+     */
     void step(String name) {
         if (stepsUntilInit-- == 0) {
             locationLog = operator.initArchive(layout);

@@ -20,7 +20,10 @@ enum Invariant {
     SPACE_FREED("H7"),
     /** After a restore, no ledger id is reused, and bookies keep the ledgers that the restored metadata lacks. */
     RESTORE_SAFE("H8"),
-    /** A restore fails while an ack quorum of bookies is down or has lost data, and otherwise reports only truncated offsets as lost. */
+    /**
+     * A restore fails while an ack quorum of bookies is down or has lost data, and otherwise reports only truncated
+     * offsets as lost.
+     */
     LOSS_REPORTED("H9"),
 
     /** A request by name reaches the stream that has the name, and a read includes all segments that have ended. */

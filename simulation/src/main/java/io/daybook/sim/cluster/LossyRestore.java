@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Loses the disks of more bookies than the replication tolerates, together with the metadata. The restore must fail until
- * the operator accepts the loss, and must then keep every segment that is evicted, or that the other bookies have. The run ends there, because the cluster cannot
- * restore all copies.
+ * Loses the disks of more bookies than the replication tolerates, together with the metadata. The restore must fail
+ * until the operator accepts the loss, and must then keep every segment that is evicted, or that the other bookies
+ * have. The run ends there, because the cluster cannot restore all copies.
  */
 final class LossyRestore {
     private static final Duration FLUSH_TIME = Duration.ofSeconds(30);

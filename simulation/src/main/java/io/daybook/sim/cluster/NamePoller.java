@@ -20,7 +20,10 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Polls streams by name through the proxies, whose caches must never show an earlier stream of a name, or an earlier tail. */
+/**
+ * Polls streams by name through the proxies, whose caches must never show an earlier stream of a name, or an earlier
+ * tail.
+ */
 final class NamePoller {
     private static final Caller CALLER = Caller.unrestricted("poller");
     private static final PageQuery NEWEST =

@@ -298,7 +298,9 @@ final class Operator {
         });
     }
 
-    /** Renames the streams of the catalog whose names a restore has reported as contested, which admits their readers. */
+    /**
+     * Renames the streams of the catalog whose names a restore has reported as contested, which admits their readers.
+     */
     void renameContested() {
         catalog.streams().forEach((name, stream) -> {
             StreamRecord stored = cluster.stored(stream);

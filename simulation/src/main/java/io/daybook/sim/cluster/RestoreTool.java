@@ -37,7 +37,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the operations behind the commands for backups and restores. A command that fails is repeated, as by an operator. */
+/**
+ * Runs the operations behind the commands for backups and restores. A command that fails is repeated, as by an
+ * operator.
+ */
 final class RestoreTool {
     static final String NODE = "restore";
 

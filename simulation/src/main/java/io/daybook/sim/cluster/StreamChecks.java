@@ -136,7 +136,9 @@ final class StreamChecks {
         });
     }
 
-    /** Checks the acknowledged records from offset {@code from} to before {@code to}, whatever name the stream has now. */
+    /**
+     * Checks the acknowledged records from offset {@code from} to before {@code to}, whatever name the stream has now.
+     */
     void checkRange(TrackedStream stream, long from, long to) {
         String name = world.await(namespace.list("")).stream()
                 .filter(each -> world.await(namespace.open(each))

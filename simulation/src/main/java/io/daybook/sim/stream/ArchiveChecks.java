@@ -179,7 +179,10 @@ public final class ArchiveChecks {
 
     // ---- takeovers and restores
 
-    /** Writes a newer generation, as another cluster would. Each worker may finish one deletion or eviction for which it has already checked the generation. */
+    /**
+     * Writes a newer generation, as another cluster would. Each worker may finish one deletion or eviction for which it
+     * has already checked the generation.
+     */
     void takeOver(int workers) {
         afterTakeover.clear();
         afterTakeoverMax = workers;

@@ -23,8 +23,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One run of the archive scenario. It adds changes of the policy, retention, small segments, a faulty store and a newer generation to a
- * {@link KeyedWorkload}, which is compacted in half of the runs. Then the faults end, and the stream is sealed or deleted.
+ * One run of the archive scenario. It adds changes of the policy, retention, small segments, a faulty store and a newer
+ * generation to a {@link KeyedWorkload}, which is compacted in half of the runs. Then the faults end, and the stream is
+ * sealed or deleted.
  */
 final class ArchivingRun {
     private static final int STEPS = 50;
@@ -157,7 +158,10 @@ final class ArchivingRun {
         }
     }
 
-    /** Damages the copy of the newest closed segment. No eviction of that segment can be in flight, so no record may get lost. */
+    /**
+     * Damages the copy of the newest closed segment. No eviction of that segment can be in flight, so no record may get
+     * lost.
+     */
     private void damageCopy() {
         String copy = metadata().segments().stream()
                 .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)

@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One run of the compaction scenario. After the faults of a {@link KeyedWorkload} end, compaction must finish without help. */
+/**
+ * One run of the compaction scenario. After the faults of a {@link KeyedWorkload} end, compaction must finish without
+ * help.
+ */
 final class CompactionRun {
     private static final int STEPS = 70;
     private static final Duration SETTLE_TIMEOUT = KeyedWorkload.SETTLE_TIMEOUT;

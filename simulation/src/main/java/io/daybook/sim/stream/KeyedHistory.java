@@ -84,7 +84,9 @@ final class KeyedHistory {
         truncatedBefore = Math.max(truncatedBefore, before);
     }
 
-    /** Notes the last entry of a ledger. Replacements are checked before their commit, because a restore can use them. */
+    /**
+     * Notes the last entry of a ledger. Replacements are checked before their commit, because a restore can use them.
+     */
     void onStored(SimLedger ledger) {
         int id = ledger.entries.size() - 1;
         try (RecordBatch batch = RecordBatch.parse(Unpooled.wrappedBuffer(ledger.entries.get(id)))) {

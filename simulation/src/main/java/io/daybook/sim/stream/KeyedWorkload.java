@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients and faults of the scenarios {@code compaction} and {@code archive}. Two owners take a keyed stream over from each other, and two workers compact it
- * with a map of a few keys, while slow readers follow it. Processes are killed and paused, the stream is truncated, and
- * entries are unreadable for a while.
+ * The clients and faults of the scenarios {@code compaction} and {@code archive}. Two owners take a keyed stream over
+ * from each other, and two workers compact it with a map of a few keys, while slow readers follow it. Processes are
+ * killed and paused, the stream is truncated, and entries are unreadable for a while.
  */
 final class KeyedWorkload {
 
@@ -390,7 +390,10 @@ final class KeyedWorkload {
 
     // ---- final checks
 
-    /** Repeats each producer's last append with two new owners. The second loads the producers from what {@code settle} has left. */
+    /**
+     * Repeats each producer's last append with two new owners. The second loads the producers from what {@code settle}
+     * has left.
+     */
     void checkProducers(Runnable settle) {
         for (int round = 0; round < 2; round++) {
             StreamWriter last = world.await(stream.openWriter(WriterOptions.takingOver()));

@@ -44,7 +44,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Scripted losses of the metadata of a namespace with an archive. Each segment has one record, whose value is its offset. */
+/**
+ * Scripted losses of the metadata of a namespace with an archive. Each segment has one record, whose value is its
+ * offset.
+ */
 class ArchiveRestoreTest {
     private static final ArchivePolicy EVICTING = ArchivePolicy.ON.withKeepLocal(Duration.ZERO);
     private static final Duration ROUND = Duration.ofSeconds(30);

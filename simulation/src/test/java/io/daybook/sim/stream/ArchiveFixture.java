@@ -34,7 +34,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** A simulated namespace with an archive, a janitor and one stream. Each record has its offset, times ten, as its txid and event time. */
+/**
+ * A simulated namespace with an archive, a janitor and one stream. Each record has its offset, times ten, as its txid
+ * and event time.
+ */
 abstract class ArchiveFixture {
     static final Duration ROUND = Duration.ofMinutes(1);
     static final ArchivePolicy EVICTING = ArchivePolicy.ON.withKeepLocal(Duration.ZERO);

@@ -9,7 +9,9 @@ import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
 import org.junit.jupiter.api.Test;
 
-/** Runs key compaction under random schedules. {@code ./daybook simulate --scenario compaction --seed S} replays one. */
+/**
+ * Runs key compaction under random schedules. {@code ./daybook simulate --scenario compaction --seed S} replays one.
+ */
 class CompactionSimulationTest {
     private static final int RUNS = NumberProperty.asInt("compaction.runs", 40);
 

@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 /**
  * One process's access to the archive of a namespace. It opens the store at the first request.
  *
- * <p>A read fails with DataLost or Corrupt only if the right store has twice reported the object as absent, or returned it damaged. All other
- * failures of the store are an {@link ObjectStoreException}, and say nothing about the data.
+ * <p>A read fails with DataLost or Corrupt only if the right store has twice reported the object as absent, or returned
+ * it damaged. All other failures of the store are an {@link ObjectStoreException}, and say nothing about the data.
  *
  * <p>Thread safety: confined to {@link #loop}, except {@link #close} and {@link #hasFailedRecently}.
  */
@@ -95,7 +95,9 @@ public final class Archive implements AutoCloseable {
         return until != null && !until.expired(loop.clock());
     }
 
-    /** Looks the location up in the background unless it is known, so that later reads do not need the metadata store. */
+    /**
+     * Looks the location up in the background unless it is known, so that later reads do not need the metadata store.
+     */
     public void prepare() {
         if (location == null) {
             refreshLocation();
@@ -141,7 +143,10 @@ public final class Archive implements AutoCloseable {
                         .toList());
     }
 
-    /** Fails unless the store at the current location is this namespace's archive. The name of a generation is random, and so identifies its archive. */
+    /**
+     * Fails unless the store at the current location is this namespace's archive. The name of a generation is random,
+     * and so identifies its archive.
+     */
     public Promise<ArchiveLocation> checkIdentity() {
         return check(false);
     }
@@ -222,7 +227,10 @@ public final class Archive implements AutoCloseable {
                 .thenApply(done -> items);
     }
 
-    /** Lists the directories directly below a prefix, each with a final slash. The store is not identified, as in {@link #list}. */
+    /**
+     * Lists the directories directly below a prefix, each with a final slash. The store is not identified, as in
+     * {@link #list}.
+     */
     public Promise<List<String>> directories(String prefix) {
         List<String> directories = new ArrayList<>();
         Promise<Void> done = loop.promise();
@@ -289,7 +297,10 @@ public final class Archive implements AutoCloseable {
                 loop, ranges, 2, range -> readRange(range).thenCompose(content -> pace.apply(content.length)));
     }
 
-    /** Reads a whole copy as {@link #verify} does. Completes with false, and logs the reason, if an object is missing or damaged. */
+    /**
+     * Reads a whole copy as {@link #verify} does. Completes with false, and logs the reason, if an object is missing or
+     * damaged.
+     */
     public Promise<Boolean> isIntact(StreamId stream, String copy, LongFunction<Promise<Void>> pace) {
         return readIndex(stream, copy)
                 .thenCompose(index -> verify(index, pace))
@@ -303,7 +314,10 @@ public final class Archive implements AutoCloseable {
                 });
     }
 
-    /** Deletes a copy, if this cluster owns the archive. The index is deleted first, so that no copy seems complete when it is not. */
+    /**
+     * Deletes a copy, if this cluster owns the archive. The index is deleted first, so that no copy seems complete when
+     * it is not.
+     */
     public Promise<Void> deleteCopy(StreamId stream, String copy, BooleanSupplier wanted) {
         String prefix = ArchiveFormat.copyPrefix(stream, copy);
         return list(prefix)
@@ -322,7 +336,10 @@ public final class Archive implements AutoCloseable {
                 }));
     }
 
-    /** Deletes objects, indexes first, if this cluster owns the archive. Stops early, without a failure, once {@code wanted} is false. */
+    /**
+     * Deletes objects, indexes first, if this cluster owns the archive. Stops early, without a failure, once
+     * {@code wanted} is false.
+     */
     public Promise<Void> deleteAll(List<String> keys, BooleanSupplier wanted) {
         List<String> ordered = keys.stream()
                 .sorted(Comparator.comparing(key -> !key.endsWith("/" + ArchiveFormat.INDEX)))
@@ -341,7 +358,10 @@ public final class Archive implements AutoCloseable {
         return failure instanceof StreamException.DataLost || failure instanceof StreamException.Corrupt;
     }
 
-    /** The second attempt lies between two checks of the identity, because a mount or an endpoint can be wrong for only a moment. */
+    /**
+     * The second attempt lies between two checks of the identity, because a mount or an endpoint can be wrong for only
+     * a moment.
+     */
     private <T> Promise<T> read(String key, long position, int length, Function<byte[], T> decode) {
         Supplier<Promise<T>> attempt = () -> request(open -> open.get(key, position, length, loop))
                 .recover(ObjectStoreException.class, failure -> {

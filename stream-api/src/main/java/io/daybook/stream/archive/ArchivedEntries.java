@@ -17,7 +17,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Reads and searches the entries of one copy through the {@link BlockCache}, and holds no memory itself. Confined to the archive's loop. */
+/**
+ * Reads and searches the entries of one copy through the {@link BlockCache}, and holds no memory itself. Confined to
+ * the archive's loop.
+ */
 public final class ArchivedEntries {
     private final BlockCache cache;
     private final StreamId stream;
@@ -30,7 +33,9 @@ public final class ArchivedEntries {
         this.copy = copy;
     }
 
-    /** Reads entries up to the end of their block, but at least one. They are not pooled, so they need not be closed. */
+    /**
+     * Reads entries up to the end of their block, but at least one. They are not pooled, so they need not be closed.
+     */
     public Promise<LedgerEntries> read(long first, int countMax, long bytesMax) {
         attemptedEnd = Long.MAX_VALUE;
         return cache.index(stream, copy).thenCompose(index -> {
@@ -69,12 +74,17 @@ public final class ArchivedEntries {
         });
     }
 
-    /** After a read has found damage, returns the first entry that may not be affected. May be called from any thread. */
+    /**
+     * After a read has found damage, returns the first entry that may not be affected. May be called from any thread.
+     */
     public long endOfDamage() {
         return attemptedEnd;
     }
 
-    /** Returns the first entry after which the state of the stream no longer satisfies {@code precedes}, or one past the last entry. */
+    /**
+     * Returns the first entry after which the state of the stream no longer satisfies {@code precedes}, or one past the
+     * last entry.
+     */
     public Promise<Long> search(Predicate<TailState> precedes) {
         return cache.index(stream, copy).thenCompose(index -> {
             int number = Math.min(

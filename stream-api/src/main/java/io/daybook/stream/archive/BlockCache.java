@@ -20,11 +20,13 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 
 /**
- * Downloads and caches the indexes and blocks of copies within one memory budget. Downloads belong to the cache, so they outlive the read that
- * has started them, and a sequential read is recognized even if each step comes from a new reader.
+ * Downloads and caches the indexes and blocks of copies within one memory budget. Downloads belong to the cache, so
+ * they outlive the read that has started them, and a sequential read is recognized even if each step comes from a new
+ * reader.
  *
- * <p>A block is <em>loading</em>, then <em>prefetched</em> if no read waits for it, and then <em>used</em>. Read-ahead takes at most half of
- * the budget. If downloads take most of it, further reads wait for their turn. Callers must not keep a block.
+ * <p>A block is <em>loading</em>, then <em>prefetched</em> if no read waits for it, and then <em>used</em>. Read-ahead
+ * takes at most half of the budget. If downloads take most of it, further reads wait for their turn. Callers must not
+ * keep a block.
  *
  * <p>Thread safety: confined to the archive's loop.
  */

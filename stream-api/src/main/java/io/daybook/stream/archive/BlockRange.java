@@ -5,7 +5,10 @@ import java.util.function.IntPredicate;
 
 /** Adjacent blocks of one object, which one request reads: those from {@code first} up to {@code end}, exclusive. */
 record BlockRange(ArchiveIndex index, int first, int end) {
-    /** Returns the longest range of at most {@code bytesMax}. It has at least one block, and then only {@code wanted} ones. */
+    /**
+     * Returns the longest range of at most {@code bytesMax}. It has at least one block, and then only {@code wanted}
+     * ones.
+     */
     static BlockRange from(ArchiveIndex index, int first, long bytesMax, IntPredicate wanted) {
         int end = first + 1;
         while (end < index.getBlocksCount()

@@ -17,7 +17,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongFunction;
 
-/** Writes one copy of a segment. It buffers one object, and each call must wait for the previous one. Confined to the archive's loop. */
+/**
+ * Writes one copy of a segment. It buffers one object, and each call must wait for the previous one. Confined to the
+ * archive's loop.
+ */
 public final class CopyWriter {
     /** Just below 1 MiB, so that a block and its array header fit into the smallest region of the G1 collector. */
     static final int BLOCK_BYTES = (1 << 20) - 64;
@@ -75,7 +78,10 @@ public final class CopyWriter {
                 : archive.loop().completed(null);
     }
 
-    /** Writes the last object, reads all blocks back, and only then writes the index. {@code pace} is that of {@link Archive#verify}. */
+    /**
+     * Writes the last object, reads all blocks back, and only then writes the index. {@code pace} is that of
+     * {@link Archive#verify}.
+     */
     public Promise<Void> finish(LongFunction<Promise<Void>> pace) {
         endBlock();
         ArchiveIndex complete = index.build();

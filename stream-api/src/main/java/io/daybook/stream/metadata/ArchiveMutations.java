@@ -16,8 +16,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes with which segments are copied to the archive and evicted from the bookies. A copy has its own slot, so that retention
- * never waits for the archive. A change whose segment is no longer listed, or whose stream is held, has no effect.
+ * The changes with which segments are copied to the archive and evicted from the bookies. A copy has its own slot, so
+ * that retention never waits for the archive. A change whose segment is no longer listed, or whose stream is held, has
+ * no effect.
  *
  * @hidden
  */
@@ -79,7 +80,9 @@ public final class ArchiveMutations {
                 });
     }
 
-    /** Turns the damaged copy of a segment that still has its ledger into garbage, so that the segment is copied again. */
+    /**
+     * Turns the damaged copy of a segment that still has its ledger into garbage, so that the segment is copied again.
+     */
     public static Mutation discardCopy(SegmentInfo segment, long notBeforeMillis) {
         return change(
                 "discard-copy",
@@ -92,7 +95,10 @@ public final class ArchiveMutations {
                 });
     }
 
-    /** Returns the segments that may leave the bookies. The newest closed segment of an active stream stays, because the next owner reads its producers. */
+    /**
+     * Returns the segments that may leave the bookies. The newest closed segment of an active stream stays, because the
+     * next owner reads its producers.
+     */
     public static List<SegmentInfo> evictable(StreamMetadata stream) {
         if (!stream.config().archive().enabled()) {
             return List.of();
@@ -113,7 +119,10 @@ public final class ArchiveMutations {
         return stream.garbage().size() < UpkeepMutations.GARBAGE_MAX / 2;
     }
 
-    /** Turns the ledger of a segment into garbage, unless the policy has changed. The copy must just have been read back. */
+    /**
+     * Turns the ledger of a segment into garbage, unless the policy has changed. The copy must just have been read
+     * back.
+     */
     public static Mutation evict(SegmentInfo segment, ArchivePolicy policy, UpkeepMutations upkeep, long nowMillis) {
         return change(
                 "evict",
@@ -123,7 +132,10 @@ public final class ArchiveMutations {
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
     }
 
-    /** Follows a change of the store: the {@code info} is written again, and so are the {@code absent} copies of segments that have their ledgers. */
+    /**
+     * Follows a change of the store: the {@code info} is written again, and so are the {@code absent} copies of
+     * segments that have their ledgers.
+     */
     public static Mutation forgetCopies(Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
@@ -161,7 +173,10 @@ public final class ArchiveMutations {
         return progress("purge-archive", archive -> archive.setPurged(true));
     }
 
-    /** Asks the writer to close its segment, and the worker to archive the stream up to {@code tail} and write its {@code info} now. */
+    /**
+     * Asks the writer to close its segment, and the worker to archive the stream up to {@code tail} and write its
+     * {@code info} now.
+     */
     public static Mutation request(long tail) {
         return progress(
                 "request-archive",

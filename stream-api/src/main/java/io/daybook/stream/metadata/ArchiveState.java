@@ -76,7 +76,9 @@ public final class ArchiveState {
         return copies;
     }
 
-    /** Returns whether a restore has yet to release a stream. It never releases one that was deleted while it was held. */
+    /**
+     * Returns whether a restore has yet to release a stream. It never releases one that was deleted while it was held.
+     */
     public static boolean awaitsRestore(StreamMetadata stream) {
         return RestoreMutations.isHeld(stream) && stream.state() != StreamMetadata.LifeState.DELETING;
     }

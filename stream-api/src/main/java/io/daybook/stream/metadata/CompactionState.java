@@ -38,7 +38,10 @@ public final class CompactionState {
         return start.kind() == Kind.TIME || start.kind() == Kind.TXID || start.kind() == Kind.EVENT_TIME;
     }
 
-    /** Extends a read that has skipped holes on its way to {@code end} to the records that may have caused them, so that no key is missing. */
+    /**
+     * Extends a read that has skipped holes on its way to {@code end} to the records that may have caused them, so that
+     * no key is missing.
+     */
     public static long endAfterHoles(StreamInfo stream, long end) {
         CompactionStatus compaction = stream.compaction();
         return compaction == null ? end : Math.max(end, compaction.passEnd());
@@ -115,7 +118,9 @@ public final class CompactionState {
         return change("report-compaction", state -> state.setPassPercent(percent));
     }
 
-    /** Records that all segments before {@code clean} have been replaced since the stream's metadata was {@code seen}. */
+    /**
+     * Records that all segments before {@code clean} have been replaced since the stream's metadata was {@code seen}.
+     */
     public static Mutation endPass(StreamMetadata seen, long clean) {
         return change("end-compaction", state -> {
             if (clean > state.getCleanOffset()) {

@@ -11,7 +11,8 @@ import io.daybook.stream.record.proto.ReplacementLabel;
  * @param firstEpoch the epoch of that segment, or 0 if there was no merge
  * @param compacted whether the segment can have sparse batches
  * @param firstTombstone the offset of the first tombstone that a compaction pass has kept, or {@link #NO_TOMBSTONE}
- * @param ledgerCreatedMillis when the writer's ledger was created if that shows that the writer had a slow clock, otherwise 0
+ * @param ledgerCreatedMillis when the writer's ledger was created if that shows that the writer had a slow clock,
+ *     otherwise 0
  * @hidden
  */
 @Internal

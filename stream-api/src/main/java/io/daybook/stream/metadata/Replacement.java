@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The changes of a stream's metadata with which one ledger replaces a <em>run</em> of adjacent ended segments.
  * {@link #begin} registers the ledger in the stream's only rewrite slot, and assigns its version. {@link #commit} lists
- * it. Either turns the ledger into garbage instead if the run or the settings for deletion have changed, or if the stream is held.
+ * it. Either turns the ledger into garbage instead if the run or the settings for deletion have changed, or if the
+ * stream is held.
  *
  * @param before the metadata from which the run was chosen
  * @param worker the id of the worker, or null for the janitor

@@ -39,7 +39,9 @@ public final class RestoreMutations {
      */
     private static final long SKIPPED_EPOCHS = 1_000_000;
 
-    /** More garbage would not fit into the stream's node. Further unused ledgers stay, until an operator deletes them. */
+    /**
+     * More garbage would not fit into the stream's node. Further unused ledgers stay, until an operator deletes them.
+     */
     static final int GARBAGE_MAX = 10_000;
 
     /** Further unused copies stay in the archive, unlisted. */
@@ -78,7 +80,10 @@ public final class RestoreMutations {
         return stream.stored().getConfig().getWriters() == AllowedWriters.NONE_UNTIL_RECONCILED;
     }
 
-    /** Returns the failure for an offset beyond the tail of a held stream, whose reconciliation may still add that offset. */
+    /**
+     * Returns the failure for an offset beyond the tail of a held stream, whose reconciliation may still add that
+     * offset.
+     */
     public static StreamException notRestoredYet(StreamMetadata held, long offset) {
         return new StreamException.Unavailable(
                 StreamException.Outcome.NOT_APPLIED,
@@ -94,7 +99,8 @@ public final class RestoreMutations {
      * @param seals whether the last segment seals the stream
      * @param shortened whether the newest records may be lost
      * @param unused the ledgers that become garbage
-     * @param highestEpoch the highest epoch in any ledger of the stream, and likewise {@code highestSeq} and {@code highestVersion}
+     * @param highestEpoch the highest epoch in any ledger of the stream, and likewise {@code highestSeq} and
+     *     {@code highestVersion}
      */
     public record Rebuilt(
             List<SegmentInfo> segments,
@@ -117,7 +123,8 @@ public final class RestoreMutations {
     public record Archiving(boolean hasObjects, @Nullable ArchivePolicy policy, Map<String, Long> disposable) {}
 
     /**
-     * Gives a held stream new segments, and releases it. Of a stream that is not held, only the ended segments are replaced.
+     * Gives a held stream new segments, and releases it. Of a stream that is not held, only the ended segments are
+     * replaced.
      *
      * @param before the metadata from which {@code rebuilt} was derived
      */
@@ -159,8 +166,8 @@ public final class RestoreMutations {
     }
 
     /**
-     * Gives a held stream the first {@code count} segments of {@code rebuilt}, because one write cannot add any number of them. They must
-     * stand for all segments that the stream lists.
+     * Gives a held stream the first {@code count} segments of {@code rebuilt}, because one write cannot add any number
+     * of them. They must stand for all segments that the stream lists.
      */
     public static Mutation extend(StreamMetadata before, Rebuilt rebuilt, int count, long garbageNotBefore) {
         List<SegmentInfo> first = rebuilt.segments().subList(0, count);
@@ -277,7 +284,9 @@ public final class RestoreMutations {
                 .forEach(ledger -> next.garbage.add(new GarbageLedger(ledger, notBefore, false)));
     }
 
-    /** Returns an offset that no cursor which is newer than the stream's last restored backup can have started before. */
+    /**
+     * Returns an offset that no cursor which is newer than the stream's last restored backup can have started before.
+     */
     public static OptionalLong backupEnd(StreamMetadata stream) {
         return stream.stored().hasBackupEnd() ? OptionalLong.of(stream.stored().getBackupEnd()) : OptionalLong.empty();
     }
@@ -320,7 +329,9 @@ public final class RestoreMutations {
                 }));
     }
 
-    /** Records that a held stream has given the offsets from {@code offset} on to other records than before the restore. */
+    /**
+     * Records that a held stream has given the offsets from {@code offset} on to other records than before the restore.
+     */
     public static Mutation markShortened(long offset) {
         return new Restoring(
                 "mark-shortened",

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *     stream without event times
  * @param lineage whether the ledger is the writer's, or replaces one or more segments
  * @param copy the id of the segment's copy in the archive, or null
- * @param evicted whether the ledger is garbage or deleted, so that its id only identifies the content. An evicted segment has a copy, unless it is
- *     lost or truncated.
+ * @param evicted whether the ledger is garbage or deleted, so that its id only identifies the content. An evicted
+ *     segment has a copy, unless it is lost or truncated.
  * @hidden
  */
 @Internal

@@ -31,7 +31,9 @@ public final class SegmentOrigins {
                 .build();
     }
 
-    /** Returns the stream's configuration without retention, compaction and properties, or null if the origin has none. */
+    /**
+     * Returns the stream's configuration without retention, compaction and properties, or null if the origin has none.
+     */
     public static @Nullable StreamConfig config(SegmentOrigin origin) {
         try {
             return origin.getSettings().isEmpty()

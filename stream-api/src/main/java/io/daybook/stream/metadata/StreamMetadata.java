@@ -238,7 +238,10 @@ public record StreamMetadata(
             }
         }
 
-        /** Adds a copy to the garbage. It stays until the offsets below {@code endOffset} are truncated or in other copies. */
+        /**
+         * Adds a copy to the garbage. It stays until the offsets below {@code endOffset} are truncated or in other
+         * copies.
+         */
         void discardCopy(String copy, long notBeforeMillis, long endOffset) {
             changeArchive(archive -> archive.addGarbageBuilder()
                     .setCopy(copy)

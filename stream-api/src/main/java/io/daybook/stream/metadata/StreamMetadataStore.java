@@ -46,8 +46,9 @@ public interface StreamMetadataStore {
     }
 
     /**
-     * Completes with a time on the loop's clock, at most {@code ageMax} before the call, such that all earlier changes have
-     * been reported to the watches on this loop. That holds only within one {@link #eventEpoch}. Callers share the request.
+     * Completes with a time on the loop's clock, at most {@code ageMax} before the call, such that all earlier changes
+     * have been reported to the watches on this loop. That holds only within one {@link #eventEpoch}. Callers share the
+     * request.
      */
     default Promise<Long> awaitEvents(Duration ageMax, Loop loop) {
         return loop.failed(new MetaException(MetaException.Kind.REFUSED, "this store does not order its events"));

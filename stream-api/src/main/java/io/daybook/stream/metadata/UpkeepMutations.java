@@ -97,9 +97,9 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Returns the oldest segments that end at or before {@code offset} and can be removed now. The newest closed segment
-     * is never removed, because the next owner restores the state of the producers from it; a rewrite frees its records
-     * instead. Any lost segments after that segment stay too.
+     * Returns the oldest segments that end at or before {@code offset} and can be removed now. The newest closed
+     * segment is never removed, because the next owner restores the state of the producers from it; a rewrite frees its
+     * records instead. Any lost segments after that segment stay too.
      */
     private static List<SegmentInfo> removable(StreamMetadata current, long offset) {
         int ended = (int) current.segments().stream().filter(SegmentInfo::ended).count();
@@ -118,7 +118,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         return current.segments().subList(0, count);
     }
 
-    /** Turns the ledger of an unfinished rewrite into garbage, unless the stream is held: it may have been committed after the backup. */
+    /**
+     * Turns the ledger of an unfinished rewrite into garbage, unless the stream is held: it may have been committed
+     * after the backup.
+     */
     public Mutation cancelRewrite(LedgerId copy, long nowMillis) {
         return new MaintenanceMutation(
                 "cancel-rewrite",

@@ -57,7 +57,10 @@ final class CachedLedgers implements LedgerOpener {
         return kept == null || kept.isCompletedExceptionally() ? null : kept.getNow(null);
     }
 
-    /** Forgets the ledgers that are no longer listed, and opens those that are needed during an outage of the metadata store. */
+    /**
+     * Forgets the ledgers that are no longer listed, and opens those that are needed during an outage of the metadata
+     * store.
+     */
     void update(StreamMetadata stream) {
         unended = stream.unended().stream().map(SegmentInfo::ledger).toList();
         Set<LedgerId> unlisted = new TreeSet<>(readers.keySet());
@@ -122,8 +125,8 @@ final class CachedLedgers implements LedgerOpener {
     }
 
     /**
-     * Rereads the metadata and the LAC of a ledger, and returns a reader that the caller must close. Completes with null
-     * if the kept reader has ended or its ledger is closed, because such a reader no longer checks the metadata.
+     * Rereads the metadata and the LAC of a ledger, and returns a reader that the caller must close. Completes with
+     * null if the kept reader has ended or its ledger is closed, because such a reader no longer checks the metadata.
      */
     Promise<@Nullable LedgerReader> openRefreshed(LedgerId ledger) {
         return shared(ledger)

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The watched metadata of one stream, with which a proxy serves reads. Each {@link #tail} checks that it is recent enough: through the
- * {@link TailWitness} if the stream has an open segment, and otherwise with a read. If one way is slow or
- * fails, both are tried.
+ * The watched metadata of one stream, with which a proxy serves reads. Each {@link #tail} checks that it is recent
+ * enough: through the {@link TailWitness} if the stream has an open segment, and otherwise with a read. If one way is
+ * slow or fails, both are tried.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -136,8 +136,8 @@ final class CachedStream {
     }
 
     /**
-     * Returns the state from which to open a reader at {@code offset}. Followers close their readers when they pause. If
-     * the query is slow, they continue with the last known metadata, as an open reader would.
+     * Returns the state from which to open a reader at {@code offset}. Followers close their readers when they pause.
+     * If the query is slow, they continue with the last known metadata, as an open reader would.
      *
      * @param seenTail a lower bound of the tail
      */

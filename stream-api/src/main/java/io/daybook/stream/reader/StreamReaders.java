@@ -159,13 +159,19 @@ public final class StreamReaders {
         return open(fromStore(stream, loop), start, options, loop);
     }
 
-    /** Opens a reader at a position that may belong to another stream of the same name. Also fails as {@link ContestedName#checkConfirmed} does. */
+    /**
+     * Opens a reader at a position that may belong to another stream of the same name. Also fails as
+     * {@link ContestedName#checkConfirmed} does.
+     */
     public Promise<StreamReader> openConfirmed(StreamId stream, StartPosition start, ReaderOptions options) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         return open(fromStore(stream, loop).checkedBy(ContestedName::checkConfirmed), start, options, loop);
     }
 
-    /** Opens a reader of a cached stream, whose state was {@code snapshot} a moment ago. Must be called on the stream's loop. */
+    /**
+     * Opens a reader of a cached stream, whose state was {@code snapshot} a moment ago. Must be called on the stream's
+     * loop.
+     */
     Promise<StreamReader> open(CachedStream cached, Tail snapshot, StartPosition start, ReaderOptions options) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(cached.id().value()));
         StreamMetadataHandle handle = new StreamMetadataHandle(cached.storeForReader(), cached.id(), loop);

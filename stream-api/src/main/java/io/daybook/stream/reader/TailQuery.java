@@ -71,7 +71,10 @@ public final class TailQuery {
      */
     public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes, OptionalLong lastTxid) {
 
-        /** Creates the result for the last record that was found. The bookies that responded may know less than those that confirmed a truncation. */
+        /**
+         * Creates the result for the last record that was found. The bookies that responded may know less than those
+         * that confirmed a truncation.
+         */
         static Tail of(StreamMetadata metadata, long end, long lastTxid, Map<Long, Long> openBytes) {
             return new Tail(
                     metadata,

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * txids and the largest event time so far never decrease within a stream, so the metadata identifies the segment, and a
  * binary search finds the entry. The search does not fence the writer.
  *
- * <p>The largest event time so far also covers truncated records. If one of those matches, the binary search ends at the
- * head, and an {@link EventTimeScan} reads on from there until a record matches.
+ * <p>The largest event time so far also covers truncated records. If one of those matches, the binary search ends at
+ * the head, and an {@link EventTimeScan} reads on from there until a record matches.
  *
  * <p>Thread safety: confined to the reader's loop.
  */

@@ -21,7 +21,8 @@ import java.util.List;
  * @param bodyLength the size of the stored body in bytes
  * @param bodyLengthUncompressed the size of the body after decompression
  * @param snapshotEntry the entry id of the latest producer snapshot in this ledger
- * @param timestamp the timestamp of all records, or that of the last offset in a sparse batch, in milliseconds since the epoch
+ * @param timestamp the timestamp of all records, or that of the last offset in a sparse batch, in milliseconds since
+ *     the epoch
  * @param firstTxid the transaction id of the first record
  * @param lastTxid the transaction id of the last record; in a control batch, that of the preceding record
  * @param fence the application's fence value after this batch

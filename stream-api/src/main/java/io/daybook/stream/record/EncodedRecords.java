@@ -168,7 +168,10 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
     }
 
-    /** Returns the same records, which a direct writer stores as {@code stored}. The stream must have the feature for that. */
+    /**
+     * Returns the same records, which a direct writer stores as {@code stored}. The stream must have the feature for
+     * that.
+     */
     public EncodedRecords storedAs(KafkaBody stored) {
         return new EncodedRecords(body, summary, stored);
     }

@@ -89,7 +89,9 @@ public final class RecordCursor {
         }
     }
 
-    /** Like {@link #of(StoredBatch)}, for a batch from a reader, which has already verified the checksum of the body. */
+    /**
+     * Like {@link #of(StoredBatch)}, for a batch from a reader, which has already verified the checksum of the body.
+     */
     public static RecordCursor ofVerified(StoredBatch batch) {
         return of(RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes())), batch);
     }

@@ -79,7 +79,10 @@ public final class SparseBatchBuilder {
         return completed;
     }
 
-    /** Times and txids can decrease between segments if a restore has lost the records between them, but not within a batch. */
+    /**
+     * Times and txids can decrease between segments if a restore has lost the records between them, but not within a
+     * batch.
+     */
     private boolean goesBack(long timestamp, long txid) {
         Survivor last = survivors.isEmpty() ? null : survivors.get(survivors.size() - 1);
         return last != null && (timestamp < last.timestamp() || txid < last.txid());

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment in the archive. Truncation and replacement also delete copies, so a missing or damaged object counts as a loss only if the current
- * metadata still lists the copy.
+ * A segment in the archive. Truncation and replacement also delete copies, so a missing or damaged object counts as a
+ * loss only if the current metadata still lists the copy.
  */
 final class ArchiveSource implements SegmentSource {
     private final Archive archive;
@@ -76,7 +76,10 @@ final class ArchiveSource implements SegmentSource {
         return Math.max(entry + 1, Math.min(damageEnd, segment.lastEntry() + 1));
     }
 
-    /** Always starts a new task, so that a caller which reads again from its callback neither overflows the stack nor occupies the loop. */
+    /**
+     * Always starts a new task, so that a caller which reads again from its callback neither overflows the stack nor
+     * occupies the loop.
+     */
     private <T> Promise<T> call(Supplier<Promise<T>> operation) {
         Promise<Void> started = archive.loop().promise();
         Promise<T> result = loop.adopt(started.thenCompose(onLoop -> operation.get()));

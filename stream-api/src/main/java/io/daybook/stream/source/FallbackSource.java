@@ -7,7 +7,10 @@ import io.daybook.ledger.LedgerException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** A segment with both a ledger and a copy. It reads the ledger until that fails, and then the copy until that fails. An entry is lost only if it is lost in both. */
+/**
+ * A segment with both a ledger and a copy. It reads the ledger until that fails, and then the copy until that fails. An
+ * entry is lost only if it is lost in both.
+ */
 final class FallbackSource implements SegmentSource {
     private final Promise<SegmentSource> ledger;
     private final SegmentSource copy;

@@ -8,9 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * The entries of one segment, in its ledger or in the archive. The methods have the contracts of those in {@link LedgerReader}, except that a
- * read may return fewer entries than requested, but at least one. A read also fails with {@link ObjectStoreException} while the archive is
- * unusable, with Corrupt for a damaged object, and with Unsupported if the module for the store is missing.
+ * The entries of one segment, in its ledger or in the archive. The methods have the contracts of those in
+ * {@link LedgerReader}, except that a read may return fewer entries than requested, but at least one. A read also fails
+ * with {@link ObjectStoreException} while the archive is unusable, with Corrupt for a damaged object, and with
+ * Unsupported if the module for the store is missing.
  *
  * <p>Thread safety: confined to the loop for which it was opened.
  */
@@ -47,7 +48,10 @@ public interface SegmentSource extends AutoCloseable {
         return CompletableFuture.completedFuture(new LedgerReader.Poll(lastAddConfirmed(), true, null));
     }
 
-    /** Returns the first entry after which the state of the stream no longer satisfies {@code precedes}, one past the last entry, or {@link #NO_INDEX}. */
+    /**
+     * Returns the first entry after which the state of the stream no longer satisfies {@code precedes}, one past the
+     * last entry, or {@link #NO_INDEX}.
+     */
     default CompletableFuture<Long> search(Predicate<TailState> precedes) {
         return CompletableFuture.completedFuture(NO_INDEX);
     }

@@ -19,7 +19,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Opens the segments of one stream wherever they are stored. Without a {@code store}, it opens only ledgers. Confined to {@code loop}. */
+/**
+ * Opens the segments of one stream wherever they are stored. Without a {@code store}, it opens only ledgers. Confined
+ * to {@code loop}.
+ */
 public record SegmentSources(@Nullable StreamMetadataStore store, StreamId stream, Loop loop) {
     /** Opens a segment, whose ledger comes from {@code ledgers} if it is needed. The caller must close the result. */
     public CompletableFuture<SegmentSource> open(

@@ -11,7 +11,8 @@ import java.util.Optional;
 /**
  * Determines from the stream's metadata alone whether an append with an unknown outcome was stored. Within one
  * ownership epoch each offset is assigned to only one append, and all records of a segment were written in one epoch.
- * An append was therefore stored exactly if the segment that contains its offset has the append's epoch. A merged segment can have several epochs, and then does not tell.
+ * An append was therefore stored exactly if the segment that contains its offset has the append's epoch. A merged
+ * segment can have several epochs, and then does not tell.
  */
 final class AttemptLookup {
     private AttemptLookup() {}

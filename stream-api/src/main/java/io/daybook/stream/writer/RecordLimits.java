@@ -12,8 +12,8 @@ import io.daybook.stream.record.RecordParts;
 import java.util.List;
 
 /**
- * Validates the sizes, keys, txids and event times of an append, and computes its size. These checks do not depend on earlier appends, so
- * they run on the caller's thread. Thread-safe.
+ * Validates the sizes, keys, txids and event times of an append, and computes its size. These checks do not depend on
+ * earlier appends, so they run on the caller's thread. Thread-safe.
  */
 final class RecordLimits {
     private final WriterEnvironment env;

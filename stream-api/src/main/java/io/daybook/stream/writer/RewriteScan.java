@@ -49,7 +49,10 @@ public final class RewriteScan {
         this.loop = loop;
     }
 
-    /** Passes the data batches of a segment to {@code step} while {@code wanted} is true. Fails unless they cover its offsets exactly. */
+    /**
+     * Passes the data batches of a segment to {@code step} while {@code wanted} is true. Fails unless they cover its
+     * offsets exactly.
+     */
     public Promise<Void> forEachBatch(
             StreamId stream, SegmentInfo segment, BooleanSupplier wanted, Function<RecordCursor, Promise<Void>> step) {
         AtomicLong position = new AtomicLong(segment.startOffset());

@@ -134,8 +134,8 @@ final class SegmentChain implements OwnerLease.Listener {
      *
      * @param hasUnsent returns whether batches are waiting to be sent
      * @param onCapacity called when it may have become possible to send another batch
-     * @param onOutage called at each timeout of a writer that could continue once its bookies respond, and that could not
-     *     be reopened. It receives the reason, and must {@link #giveUp} unless the writer is to wait.
+     * @param onOutage called at each timeout of a writer that could continue once its bookies respond, and that could
+     *     not be reopened. It receives the reason, and must {@link #giveUp} unless the writer is to wait.
      * @param onEnd called once when the chain has stopped and failed the batches in flight. Its arguments are a factory
      *     for the failures of later requests, and the failure of {@link BatchingWriter#closed} or null.
      */
@@ -213,7 +213,10 @@ final class SegmentChain implements OwnerLease.Listener {
         return segment().batchesInFlight();
     }
 
-    /** Returns whether batches have waited for their bookies beyond the timeout, during a metadata outage and within the lease. */
+    /**
+     * Returns whether batches have waited for their bookies beyond the timeout, during a metadata outage and within the
+     * lease.
+     */
     boolean isStalledByOutage() {
         return stalled
                 && (state == State.WRITING || state == State.ENDING)
@@ -404,7 +407,10 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Stops the idle writer of a proxy after a takeover, so that its next append is redirected instead of having an unknown outcome. */
+    /**
+     * Stops the idle writer of a proxy after a takeover, so that its next append is redirected instead of having an
+     * unknown outcome.
+     */
     private void onMetadataRead(StreamMetadata latest) {
         env.binding().isLost(latest);
         boolean idle = current == null ? state == State.EMPTY : isIdle(current);
@@ -530,7 +536,10 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** During a metadata outage, a successor whose bookies have failed or do not know it could store nothing. Appends continue during the check. */
+    /**
+     * During a metadata outage, a successor whose bookies have failed or do not know it could store nothing. Appends
+     * continue during the check.
+     */
     private void rollIfUsable(SegmentWriter segment, Successor ready) {
         metadataBusy = true;
         Futures.whenDone(ready.ledger().canAppend(), loop, (usable, failure) -> {
@@ -554,7 +563,10 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Requires a roll if the name has changed, or a setting that is fixed for each ledger, and returns true in that case. */
+    /**
+     * Requires a roll if the name has changed, or a setting that is fixed for each ledger, and returns true in that
+     * case.
+     */
     private boolean requireRollIfOutdated(SegmentWriter segment) {
         StreamConfig latest = env.config();
         boolean outdated = !latest.replication().equals(segmentConfig.replication())

@@ -137,7 +137,8 @@ public final class SegmentRewriter {
     }
 
     /**
-     * Repacks the matching records of a run of closed segments into sparse batches, and completes with the stream's metadata.
+     * Repacks the matching records of a run of closed segments into sparse batches, and completes with the stream's
+     * metadata.
      *
      * @param keptTombstone returns the offset of the first tombstone that {@code keep} has accepted
      */

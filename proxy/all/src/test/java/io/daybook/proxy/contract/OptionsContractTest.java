@@ -53,8 +53,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Both clients apply or refuse every option of a writer, an append, a reader and a stream. Each option needs a test with
- * {@link Covers}.
+ * Both clients apply or refuse every option of a writer, an append, a reader and a stream. Each option needs a test
+ * with {@link Covers}.
  */
 class OptionsContractTest extends ClientContract {
     /** Names the record components that a test checks. */

@@ -177,7 +177,10 @@ public final class ProxyNamespace extends ResolvingNamespace {
                 : caller.loop().call(operation, discard);
     }
 
-    /** Opens a writer, reader or cursor on the loop of {@code stream}. The result completes on the loop of {@code caller}. */
+    /**
+     * Opens a writer, reader or cursor on the loop of {@code stream}. The result completes on the loop of
+     * {@code caller}.
+     */
     private <T> CompletableFuture<T> openHandle(
             ProxyPool caller, StreamId stream, Function<OpenHandles, CompletableFuture<T>> open) {
         ProxyPool owner = pools.of(stream);

@@ -90,7 +90,10 @@ final class ProxyReader implements StreamReader {
     /** Whether the application has read or waited during the current series of retries. */
     private boolean readWhileRetrying;
 
-    /** Whether the last failure was not reported. The next one is, or an application that polls rarely would never see any. */
+    /**
+     * Whether the last failure was not reported. The next one is, or an application that polls rarely would never see
+     * any.
+     */
     private boolean failureDropped;
 
     /** The result of the last {@link #queryTail}, or 0. */

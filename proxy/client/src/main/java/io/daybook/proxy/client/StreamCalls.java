@@ -259,9 +259,9 @@ final class StreamCalls {
     }
 
     /**
-     * Completes with an OwnershipLost if {@code failure} shows that {@code writer} has been replaced. A proxy cannot check
-     * a leader while a direct writer owns the stream. Its report of that owner may be older than the leader, so it is
-     * confirmed with a new request.
+     * Completes with an OwnershipLost if {@code failure} shows that {@code writer} has been replaced. A proxy cannot
+     * check a leader while a direct writer owns the stream. Its report of that owner may be older than the leader, so
+     * it is confirmed with a new request.
      */
     CompletableFuture<Optional<StreamException>> replacement(StreamException failure, ProxiedRequest writer) {
         if (failure instanceof StreamException.FenceRejected rejected && rejected.writerReplaced()) {
@@ -282,7 +282,8 @@ final class StreamCalls {
     }
 
     /**
-     * Waits until no direct writer owns the stream, and describes it. Fails with Owned if a live one still does at the deadline.
+     * Waits until no direct writer owns the stream, and describes it. Fails with Owned if a live one still does at the
+     * deadline.
      */
     CompletableFuture<StreamInfo> awaitRelease(StreamInfo seen, Deadline deadline) {
         if (!isDirect(seen.owner())) {

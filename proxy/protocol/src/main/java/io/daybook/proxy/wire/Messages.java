@@ -73,7 +73,10 @@ public final class Messages {
     /** The value of a limit in {@link ArchivingConfig} that keeps all segments on the bookies. */
     private static final long KEEP_ALL = -1;
 
-    /** How many appends of a producer one request can combine, unless each has one record. Each needs a frame in its batch. */
+    /**
+     * How many appends of a producer one request can combine, unless each has one record. Each needs a frame in its
+     * batch.
+     */
     public static final int COMBINED_APPENDS_MAX = 1_024;
 
     // The maximum size of encoded records after decompression. This is the same as the size limit of a whole request.
@@ -614,7 +617,9 @@ public final class Messages {
                 .build();
     }
 
-    /** Converts an archive policy, in which an unset limit means no limit. Throws Invalid if a limit is out of range. */
+    /**
+     * Converts an archive policy, in which an unset limit means no limit. Throws Invalid if a limit is out of range.
+     */
     public static ArchivePolicy policy(ArchivingConfig config) {
         long millis = config.hasKeepLocal() ? config.getKeepLocal() : KEEP_ALL;
         long bytes = config.hasKeepLocalSize() ? config.getKeepLocalSize() : KEEP_ALL;

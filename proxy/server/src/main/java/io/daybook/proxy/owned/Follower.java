@@ -373,7 +373,10 @@ final class Follower implements StreamReader {
         });
     }
 
-    /** Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other reads. The download continues without the reader. */
+    /**
+     * Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other
+     * reads. The download continues without the reader.
+     */
     private void yieldIfEvicted() {
         if (closeReason != null || readerMemory.budget().waiting() == 0) {
             return;

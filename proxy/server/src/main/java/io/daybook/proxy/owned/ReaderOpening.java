@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times out. It then
- * releases its memory, so that an outage of the store does not block other reads. Its downloads are charged to the archive's budget.
+ * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times
+ * out. It then releases its memory, so that an outage of the store does not block other reads. Its downloads are
+ * charged to the archive's budget.
  *
  * <p>Thread safety: an instance opens one reader, from any thread. Its state is confined to the loop.
  */
@@ -30,7 +31,10 @@ public final class ReaderOpening {
     private boolean searching = true;
     private boolean released;
 
-    /** @param reserve waits until {@code memory} has the size of a reader, and completes with false if that takes too long */
+    /**
+     * @param reserve waits until {@code memory} has the size of a reader, and completes with false if that takes too
+     *     long
+     */
     public ReaderOpening(
             LogStream stream,
             ReaderOptions options,
@@ -45,8 +49,8 @@ public final class ReaderOpening {
     }
 
     /**
-     * Reserves the memory, and opens a reader at {@code start} with {@code opener}. The caller must release the memory, also after a failure.
-     * Fails with Throttled if no memory becomes free.
+     * Reserves the memory, and opens a reader at {@code start} with {@code opener}. The caller must release the memory,
+     * also after a failure. Fails with Throttled if no memory becomes free.
      */
     public CompletableFuture<StreamReader> open(StartPosition start, Supplier<CompletableFuture<StreamReader>> opener) {
         return withMemory(isSearch(start) ? () -> search(opener.get()) : opener);

@@ -52,7 +52,8 @@ public final class ProxyProcess implements AutoCloseable {
      * @param client the settings of the proxy's ledger client
      * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
      * @param proxy the settings of the proxy itself
-     * @param scan the settings of the metrics of streams and cursors, which the proxy exports while its janitor is active
+     * @param scan the settings of the metrics of streams and cursors, which the proxy exports while its janitor is
+     *     active
      * @param rewrite the resources for merging and compaction
      */
     public record Config(

@@ -13,7 +13,8 @@ import java.util.OptionalLong;
  * @param until if present, the reader ends before this offset
  * @param toTail whether the reader stops at the stream's tail as of the time when the reader was opened, or later if
  *     compaction overtakes it
- * @param bytesMax a page ends with the record or batch that reaches this size; capped at {@link ServiceLimits#LIVE_PAGE_BYTES_MAX}
+ * @param bytesMax a page ends with the record or batch that reaches this size; capped at
+ *     {@link ServiceLimits#LIVE_PAGE_BYTES_MAX}
  */
 public record FollowQuery(
         StartPosition from, ReaderOptions options, long limit, OptionalLong until, boolean toTail, long bytesMax) {

@@ -50,7 +50,9 @@ public final class LiveReader implements AutoCloseable {
         this.untilMax = query.options().skipped().contains(Gap.Reason.REMOVED) ? requested : until;
     }
 
-    /** Completes with this reader. A search for {@code start} may have skipped holes that are newer than the given tail. */
+    /**
+     * Completes with this reader. A search for {@code start} may have skipped holes that are newer than the given tail.
+     */
     CompletableFuture<LiveReader> afterSeek(StartPosition start) {
         if (until == untilMax || !CompactionState.canSkipHoles(start)) {
             return CompletableFuture.completedFuture(this);

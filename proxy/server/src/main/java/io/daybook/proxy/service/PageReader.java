@@ -273,7 +273,10 @@ final class PageReader {
             });
         }
 
-        /** Stops waiting for the archive early if the page has records, or if other reads need the memory. The download continues, and serves the next request. */
+        /**
+         * Stops waiting for the archive early if the page has records, or if other reads need the memory. The download
+         * continues, and serves the next request.
+         */
         private CompletableFuture<Records> readEvicted(int limit, long bytes, Deadline deadline) {
             return reader.next(limit, bytes, ARCHIVE_WAIT_STEP).thenCompose(chunk -> {
                 if (!chunk.equals(Records.NONE) || !isEmpty()) {

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The operations that read records. Any proxy serves them from the bookies and its {@link MetadataCache}. See {@link StreamService} for what all
- * operations have in common.
+ * The operations that read records. Any proxy serves them from the bookies and its {@link MetadataCache}. See
+ * {@link StreamService} for what all operations have in common.
  */
 public final class ReadOperations {
     private final MetadataCache metadata;
@@ -95,22 +95,25 @@ public final class ReadOperations {
     }
 
     /**
-     * Returns a stream that the adapter has authorized and identified itself, such as a partition. Its reads share this proxy's
-     * cache.
+     * Returns a stream that the adapter has authorized and identified itself, such as a partition. Its reads share this
+     * proxy's cache.
      */
     public LogStream stream(StreamRef stream) {
         return metadata.stream(stream.name(), stream.id().orElseThrow());
     }
 
     /**
-     * Checks with the metadata store and the owner whether an offset is beyond the tail of a {@link #stream}, whose cached tail can be
-     * outdated. Fails with Deleted or Unavailable.
+     * Checks with the metadata store and the owner whether an offset is beyond the tail of a {@link #stream}, whose
+     * cached tail can be outdated. Fails with Deleted or Unavailable.
      */
     public CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
         return positionCheck.isBeyondTail(stream, offset);
     }
 
-    /** Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable until a restore has confirmed that name. */
+    /**
+     * Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable until a restore has
+     * confirmed that name.
+     */
     public CompletableFuture<StreamInfo> describe(LogStream stream) {
         return metadata.describeConfirmed(stream.id());
     }

@@ -65,8 +65,8 @@ public final class TopicOperations {
     /**
      * Creates a missing topic that a client has used, with the default configuration.
      *
-     * <p>Fails with NotFound during a restore. The topic may then exist under another name, and an empty one would reuse its
-     * offsets and replace those of its consumer groups.
+     * <p>Fails with NotFound during a restore. The topic may then exist under another name, and an empty one would
+     * reuse its offsets and replace those of its consumer groups.
      */
     public CompletableFuture<TopicInfo> create(Caller caller, String name, int partitions) {
         return dispatcher.run(

@@ -16,7 +16,10 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.jspecify.annotations.Nullable;
 
-/** Maps Kafka's configs for tiered storage to an {@link ArchivePolicy}. A topic may have stored any values before its namespace permitted an archive, so only changes are validated. */
+/**
+ * Maps Kafka's configs for tiered storage to an {@link ArchivePolicy}. A topic may have stored any values before its
+ * namespace permitted an archive, so only changes are validated.
+ */
 final class TieredStorage {
     private static final String ENABLE = "remote.storage.enable";
     private static final long NO_LIMIT = -1;
@@ -78,7 +81,9 @@ final class TieredStorage {
                 : setting;
     }
 
-    /** Throws InvalidConfigurationException if a request has set values that Kafka refuses, or that cannot be applied. */
+    /**
+     * Throws InvalidConfigurationException if a request has set values that Kafka refuses, or that cannot be applied.
+     */
     static void check(TopicConfig current, TopicConfig next, ArchiveSupport support) {
         if (support == ArchiveSupport.NOT_PERMITTED) {
             return;

@@ -54,7 +54,10 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
                 : maxMessageBytesOf(config);
     }
 
-    /** Returns whether a Kafka client has put {@code compact} into {@code cleanup.policy}, which applies to all partitions. */
+    /**
+     * Returns whether a Kafka client has put {@code compact} into {@code cleanup.policy}, which applies to all
+     * partitions.
+     */
     public boolean compacted() {
         return settings.cleanup().compacts();
     }

@@ -204,7 +204,9 @@ final class BatchBuffer {
         return new ResponseRecords(taken);
     }
 
-    /** Returns at least one record, and otherwise as many as fit into {@code free}. An unchanged batch is not divided. */
+    /**
+     * Returns at least one record, and otherwise as many as fit into {@code free}. An unchanged batch is not divided.
+     */
     private ResponseRecords.Batch convert(Entry entry, int free) {
         if (entry.unchanged() != null) {
             return entry.unchanged();

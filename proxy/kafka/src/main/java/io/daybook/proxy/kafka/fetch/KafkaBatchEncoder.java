@@ -16,8 +16,8 @@ import org.apache.kafka.common.utils.ByteUtils;
  * Converts records of a stored batch to uncompressed Kafka batches. It first validates and measures them, so that their
  * fields can later be copied directly into the response. Nothing is allocated per record.
  *
- * <p>Each Kafka batch begins and ends with a record, because some clients cannot read other batches. Only a sparse batch
- * can need several: a Kafka batch has one timestamp type, and under LogAppendTime one timestamp.
+ * <p>Each Kafka batch begins and ends with a record, because some clients cannot read other batches. Only a sparse
+ * batch can need several: a Kafka batch has one timestamp type, and under LogAppendTime one timestamp.
  *
  * <p>Thread safety: not thread-safe.
  */

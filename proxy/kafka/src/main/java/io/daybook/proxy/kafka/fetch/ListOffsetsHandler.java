@@ -148,7 +148,10 @@ final class ListOffsetsHandler implements ApiHandler {
         return archive != null && info.config().archive().enabled() ? archive.copiedOffset() : Found.NOTHING.offset();
     }
 
-    /** Fails a search that may be waiting for the archive, so that the other partitions get their response. Its downloads continue, and serve the client's retry. */
+    /**
+     * Fails a search that may be waiting for the archive, so that the other partitions get their response. Its
+     * downloads continue, and serve the client's retry.
+     */
     private CompletableFuture<Found> limitIfEvicted(
             LogStream stream, Duration timeout, CompletableFuture<Found> search) {
         return Async.withTimeout(components.loop(), timeout, "finding an offset", search)

@@ -85,8 +85,8 @@ final class PartitionStreams {
     }
 
     /**
-     * Returns the error code for a failure, and logs the failures that an operator must know about. The code is one that
-     * consumers expect in a Fetch response.
+     * Returns the error code for a failure, and logs the failures that an operator must know about. The code is one
+     * that consumers expect in a Fetch response.
      */
     Errors report(TopicPartition partition, Throwable thrown) {
         Throwable failure = Futures.cause(thrown);

@@ -212,7 +212,9 @@ final class PendingFetch {
                 : components.streams().topic(request.caller(), Action.READ, topic.name());
     }
 
-    /** An open reader does not wait for a lookup that is not cached, so that a slow metadata store does not delay it. */
+    /**
+     * An open reader does not wait for a lookup that is not cached, so that a slow metadata store does not delay it.
+     */
     private void findReader(Slot slot, CompletableFuture<Topic> lookup) {
         use(slot, readers.find(slot.target, slot.offset));
         if (lookup.isDone()) {
