@@ -179,7 +179,9 @@ final class Follower implements StreamReader {
         if (closeReason == null && followed().failure() == null) {
             knownTail = Math.max(offset, sharedTail().end());
         }
-        if (readerMemory.budget().waiting() > 0 && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
+        if (readerMemory.budget().waiting() > 0
+                && readerMemory.bytes() > 0
+                && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
             closeReader();
         }
         if (responseMemory != null) {
@@ -363,26 +365,36 @@ final class Follower implements StreamReader {
             closeReaderWhenIdle();
             if (records == null) {
                 fail(read, failure);
-            } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                return;
+            }
+            boolean empty = records.equals(Records.NONE);
+            if (empty) {
                 yieldIfEvicted();
+            }
+            long end = reader.offset();
+            if (closeReason != null || (empty && remainingNanos(read) > 0)) {
                 serve(read, false);
+            } else if (empty || readerMemory.bytes() > 0 || readerMemory.tryResize(ProxyMemory.READER_BYTES)) {
+                undelivered = empty ? null : records;
+                deliver(read, records, end);
             } else {
-                undelivered = records.equals(Records.NONE) ? null : records;
-                deliver(read, records, reader.offset());
+                // The reader has yielded its memory. If the response cannot take the records now, they are read again.
+                closeReader();
+                deliver(read, records, end);
             }
         });
     }
 
     /**
      * Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other
-     * reads. The download continues without the reader.
+     * reads. The reader stays open, because a busy cache would drop the download before a new reader has its memory.
      */
     private void yieldIfEvicted() {
         if (closeReason != null || readerMemory.budget().waiting() == 0) {
             return;
         }
         if (offset < localOffset) {
-            closeReader();
+            readerMemory.release();
         } else if (!describing) {
             describing = true;
             // After a failure, the next wait repeats the lookup.
