@@ -17,7 +17,6 @@ import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.record.BatchHeader;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -25,7 +24,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +98,7 @@ final class RestoredArchive implements AutoCloseable {
                                         .getLinearizable(layout.stream(id), loop)
                                         .thenCompose(node -> node != null
                                                 ? loop.completed(null)
-                                                : StreamCopies.read(Objects.requireNonNull(archive), id, Set.of())
+                                                : StreamCopies.read(Objects.requireNonNull(archive), id)
                                                         .thenCompose(copies -> copies.identify((label, sample) ->
                                                                 found.accept(inNamespace(label), sample)))
                                                         .recover(StreamException.class, damage -> {
@@ -128,15 +126,12 @@ final class RestoredArchive implements AutoCloseable {
             return reconciliation.apply(StreamCopies.unread(stream.id(), StreamFeature.ARCHIVE.isSetIn(stream), loop));
         }
         if (failure == null) {
-            Set<String> garbage = stream.stored().getArchive().getGarbageList().stream()
-                    .map(GarbageCopy::getCopy)
-                    .collect(Collectors.toSet());
             Promise<StreamCopies> read = archive == null
                     ? loop.failed(new ObjectStoreException(
                             ObjectStoreException.Kind.UNAVAILABLE,
                             "its location is unknown, so run 'daybook archive init' with it",
                             null))
-                    : StreamCopies.read(archive, stream.id(), garbage);
+                    : StreamCopies.read(archive, stream);
             return read.thenCompose(copies ->
                             skipLedgerIds(copies.highestLedger()).thenCompose(skipped -> reconciliation.apply(copies)))
                     .recoverWith(

@@ -14,11 +14,14 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchivedEntries;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
 import io.daybook.stream.record.BatchHeader;
@@ -38,6 +41,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -81,12 +86,34 @@ final class StreamCopies {
         return copies;
     }
 
-    /** Reads the indexes of all copies but the {@code garbage}, and then the {@code info}. */
-    static Promise<StreamCopies> read(Archive archive, StreamId id, Set<String> garbage) {
+    /** Reads the copies of a stream that the metadata lacks. */
+    static Promise<StreamCopies> read(Archive archive, StreamId id) {
+        return read(archive, id, Set.of(), copy -> true);
+    }
+
+    /**
+     * Reads the copies of a stream, except its garbage. If this generation had continued the stream before the backup,
+     * the unlisted copies of earlier ones belong to another history, and are left out too.
+     */
+    static Promise<StreamCopies> read(Archive archive, StreamMetadata stream) {
+        ArchiveRecord state = stream.stored().getArchive();
+        Set<String> listed = ArchiveState.listedCopies(stream);
+        return read(
+                archive,
+                stream.id(),
+                state.getGarbageList().stream().map(GarbageCopy::getCopy).collect(Collectors.toSet()),
+                copy -> copy.own()
+                        || listed.contains(name(copy.segment()))
+                        || !state.getGeneration().equals(archive.generation()));
+    }
+
+    /** Reads the indexes, and then the {@code info}. */
+    private static Promise<StreamCopies> read(
+            Archive archive, StreamId id, Set<String> garbage, Predicate<ArchiveCatalog.Copy> relevant) {
         StreamCopies copies = new StreamCopies(archive, id, archive.loop());
         ArchiveCatalog catalog = new ArchiveCatalog(archive);
         return catalog.copies(id, copy -> !garbage.contains(copy))
-                .thenAccept(copies::add)
+                .thenAccept(found -> copies.add(found, relevant))
                 .thenCompose(done -> catalog.info(id)
                         .thenAccept(found -> {
                             copies.info = found.getStream();
@@ -101,9 +128,10 @@ final class StreamCopies {
                 .thenApply(done -> copies);
     }
 
-    private void add(ArchiveCatalog.Copies found) {
+    private void add(ArchiveCatalog.Copies found, Predicate<ArchiveCatalog.Copy> relevant) {
         damaged.addAll(found.damaged().keySet());
         found.valid().stream()
+                .filter(relevant)
                 .sorted(Comparator.comparingLong(ArchiveCatalog.Copy::writtenMillis)
                         .reversed())
                 .forEach(copy -> {
@@ -303,8 +331,9 @@ final class StreamCopies {
         // The copies of a deleted stream are purged in any order, and its info last. An incomplete copy of the bucket
         // can also have no object
         // of a stream, so the absence of the stream's ledgers must confirm the deletion.
-        boolean purged =
-                !hasObjects() && !hasLedger && !stream.segments().stream().allMatch(SegmentInfo::evicted);
+        boolean hadLedgers = stream.segments().stream()
+                .anyMatch(segment -> !segment.evicted() && segment.state() != SegmentInfo.State.LOST);
+        boolean purged = !hasObjects() && hadLedgers && !hasLedger;
         boolean mayLackCopies = archive == null ? uncertain : !isDeleted() && !purged;
         return new ChainPlan.Archived(
                 head, mayLackCopies, info != null && info.hasSealedOffset() ? info.getSealedOffset() : -1);

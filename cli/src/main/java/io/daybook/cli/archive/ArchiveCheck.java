@@ -189,7 +189,7 @@ final class ArchiveCheck extends ConnectedCommand {
                         repair(
                                 session,
                                 () -> !RestoreMutations.isHeld(
-                                        session.change(streamId, ArchiveMutations.infoWritten(0, 0, 0))))));
+                                        session.change(streamId, ArchiveMutations.infoDamaged())))));
             }
         }
         for (ObjectAudit.Unlisted unlisted : audit.unlisted()) {

@@ -163,7 +163,7 @@ record ObjectAudit(
                 && listed.state() == SegmentInfo.State.CLOSED
                 && listed.startOffset() <= Math.max(stream.head(), copy.startOffset())
                 && listed.endOffset() >= copy.endOffset()
-                && (listed.ledger().equals(copy.ledger())
+                && ((listed.ledger().equals(copy.ledger()) && listed.lastEntry() >= copy.lastEntry())
                         || listed.lineage().version() > copy.lineage().version())
                 && listed.copy() != null
                 && isIntact.test(listed.copy());

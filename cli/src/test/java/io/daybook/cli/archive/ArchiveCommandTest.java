@@ -241,6 +241,17 @@ class ArchiveCommandTest {
     }
 
     @Test
+    void readsNoCopyThatFollowsAHigherEpoch() throws IOException {
+        Path last = copyAt(snapshot("s"), 4);
+        ArchiveIndex.Builder index =
+                index(last).toBuilder().setGeneration("0-ab").setHead(3);
+        index.getSegmentBuilder().setEpoch(1);
+        Files.write(last.resolve("index"), ArchiveFormat.encode(index.build()));
+
+        assertThat(ok(offline("read s"))).isEqualTo("0 1 2 3");
+    }
+
+    @Test
     void changesNothingAfterATakeover() throws IOException {
         Path generation = Files.writeString(root.resolve("generations/2-ab"), "newer");
         try {

@@ -124,7 +124,10 @@ final class ArchiveTurn {
                 : archive.write(ArchiveFormat.infoKey(id), initial.info())
                         .thenCompose(done -> archive.checkOwnership())
                         .thenCompose(owned -> change(ArchiveMutations.infoWritten(
-                                initial.infoDigest(), initial.cursorsDigest(), clock.earliestMillis())));
+                                owned.getGeneration(),
+                                initial.infoDigest(),
+                                initial.cursorsDigest(),
+                                clock.earliestMillis())));
     }
 
     // ---- copying

@@ -9,6 +9,8 @@ import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.archive.LocationLog;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.sim.SimMetadata;
@@ -27,11 +29,14 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -137,13 +142,9 @@ class ArchiveRestoreTest {
         init(ArchiveSetup.Mode.KEEP);
         create("s", EVICTING, 3);
         runUntil(() -> metadata("s").segments().get(2).copy() != null);
-        Map<String, byte[]> replaced = store.keys(ArchiveFormat.STREAMS).stream()
-                .filter(key -> !key.endsWith("info"))
-                .collect(Collectors.toMap(key -> key, store::read));
+        Map<String, byte[]> replaced = objects();
         Runnable loss = backUp(false);
-        world.await(client.namespace().configure("s", config -> config.withCompaction(CompactionPolicy.ON)));
-        world.await(client.namespace().open("s").thenCompose(LogStream::requestCompaction));
-        runUntil(() -> metadata("s").segments().get(0).lineage().compacted());
+        compact("s");
         world.await(client.namespace().seal("s"));
         awaitEviction("s", 3);
 
@@ -381,15 +382,73 @@ class ArchiveRestoreTest {
 
     @Test
     @Tag("soak")
-    void staysReadOnlyOnRequest() {
+    void becomesReadOnlyOnRequestEvenIfItsLocationIsUncertain() {
         init(ArchiveSetup.Mode.KEEP);
-        create("s", ArchivePolicy.ON, 1);
+        Runnable loss = backUp(false);
+        StreamWriter log = world.await(client.namespace()
+                .systemStreams()
+                .openOrCreate(LocationLog.STREAM, StreamConfig.DEFAULT)
+                .thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)));
+        world.await(log.append(LogRecord.of(
+                        ArchiveLocation.newBuilder().setUri("/other").build().toByteArray())
+                .withKey("intended".getBytes(StandardCharsets.US_ASCII))));
+        loss.run();
+
+        Findings findings = tool.reconcile(
+                new RestoreOptions(Map.of(), List.of(), List.of(), Duration.ZERO, false, false, false, false, true));
+        reconnect();
+
+        assertThat(held(findings)).contains("");
+        assertThat(world.await(new NamespaceFeatures(client.store(), layout, client.loop()).archiveLocation())
+                        .getReadOnly())
+                .isTrue();
+    }
+
+    @Test
+    @Tag("soak")
+    void ignoresWhatAReplacedClusterHasCompacted() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 3);
+        runUntil(() -> metadata("s").segments().get(2).copy() != null);
+        Map<String, byte[]> shared = objects();
+        Runnable loss = backUp(false);
+        compact("s");
+        Map<String, byte[]> compacted = objects();
+        loss.run();
+        compacted.keySet().forEach(store::remove);
+        shared.forEach(store::write);
+        wipeBookies();
+        release(accepting(false));
+        tool.resumeCollection();
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        runUntil(() -> metadata("s").stored().getArchive().getGeneration().startsWith("2-"));
+
+        compacted.forEach(store::write);
         backUp(false).run();
+        release(accepting(false));
 
-        release(new RestoreOptions(Map.of(), List.of(), List.of(), Duration.ZERO, false, false, false, false, true));
-        resume();
+        assertThat(read("s")).containsExactly(0L, 1L, 2L);
+    }
 
-        runUntil(() -> metadata("s").stored().getArchive().getFailure().contains("read-only"));
+    @Test
+    @Tag("soak")
+    void readsAReplacementBackBeforeItDiscardsTheReplacedCopies() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 3);
+        runUntil(() -> metadata("s").segments().get(2).copy() != null);
+        Map<String, byte[]> replaced = objects();
+        Runnable loss = backUp(false);
+        compact("s");
+        world.await(client.namespace().seal("s"));
+        awaitEviction("s", 3);
+        String replacement = key("s", 0, "0");
+        loss.run();
+
+        replaced.forEach(store::write);
+        store.damage(replacement, 20);
+        release(PLAIN);
+
+        assertThat(read("s")).containsExactly(0L, 1L, 2L);
     }
 
     @Test
@@ -431,6 +490,20 @@ class ArchiveRestoreTest {
                 .extracting(SegmentInfo::ledger)
                 .hasSize(3)
                 .isSorted();
+    }
+
+    /** Returns the objects of all copies. */
+    private Map<String, byte[]> objects() {
+        return store.keys(ArchiveFormat.STREAMS).stream()
+                .filter(key -> !key.endsWith("info"))
+                .collect(Collectors.toMap(key -> key, store::read));
+    }
+
+    private void compact(String name) {
+        world.await(client.namespace().configure(name, config -> config.withCompaction(CompactionPolicy.ON)));
+        world.await(client.namespace().open(name).thenCompose(LogStream::requestCompaction));
+        runUntil(() -> metadata(name).segments().get(0).lineage().compacted()
+                && metadata(name).segments().get(0).copy() != null);
     }
 
     private void init(ArchiveSetup.Mode mode) {

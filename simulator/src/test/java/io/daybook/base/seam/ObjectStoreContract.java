@@ -146,6 +146,7 @@ public abstract class ObjectStoreContract {
     protected final void assertAllFail(Kind kind, ObjectStore failing) {
         assertFails(kind, failing.get("a/b", 0, 1, loop()));
         assertFails(kind, failing.list("a/", null, loop()));
+        assertFails(kind, failing.listDirectories("a/", null, loop()));
         assertFails(kind, failing.delete("a/b", loop()));
         assertFails(kind, failing.put("a/b", List.of(new byte[1]), loop()));
     }

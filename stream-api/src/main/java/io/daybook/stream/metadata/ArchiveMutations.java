@@ -160,12 +160,18 @@ public final class ArchiveMutations {
         });
     }
 
-    public static Mutation infoWritten(long infoDigest, long cursorsDigest, long nowMillis) {
+    public static Mutation infoWritten(String generation, long infoDigest, long cursorsDigest, long nowMillis) {
         return progress(
                 "archive-info",
-                archive -> archive.setInfoDigest(infoDigest)
+                archive -> archive.setGeneration(generation)
+                        .setInfoDigest(infoDigest)
                         .setCursorsDigest(cursorsDigest)
                         .setInfoMs(nowMillis));
+    }
+
+    /** Makes the worker write the {@code info} again. */
+    public static Mutation infoDamaged() {
+        return progress("forget-archive-info", ArchiveRecord.Builder::clearInfoDigest);
     }
 
     /** Lets the janitor remove a deleted stream from the trash. */
