@@ -3,6 +3,7 @@ package io.daybook.s3;
 import io.daybook.base.objects.ObjectRequests.Pending;
 import io.daybook.base.seam.ObjectStoreException.Kind;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
 import java.util.Objects;
 import java.util.Set;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -41,6 +42,13 @@ final class S3Failures {
         Throwable root = failure;
         for (int depth = 0; depth < CAUSES_MAX && root.getCause() != null; depth++) {
             root = root.getCause();
+        }
+        if (root instanceof ClosedChannelException) {
+            request.fail(
+                    Kind.UNAVAILABLE,
+                    "the connection was closed; check the endpoint, whether it uses http or https, and the store",
+                    null);
+            return;
         }
         // The outer exceptions quote the responses to earlier attempts.
         String reason = root instanceof UnknownHostException

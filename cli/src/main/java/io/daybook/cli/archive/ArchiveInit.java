@@ -50,7 +50,7 @@ final class ArchiveInit extends ConnectedCommand {
     @Option(
             names = "--replace",
             description =
-                    "give the current archive up, for example because it is destroyed, and copy the segments on the bookies again; to go back, repeat this with the former location")
+                    "give up what only the current location has, for example because it is destroyed, and copy the segments on the bookies again; to go back, repeat this with the former location")
     private boolean replace;
 
     @Option(names = "--yes", description = "confirm --replace")

@@ -288,7 +288,7 @@ public final class RestoreCommand extends ConnectedCommand {
         }
         if (held > 0) {
             System.err.println(
-                    "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss; an unreadable archive has its own row above");
+                    "held streams reject writers; start all bookies or put missing objects back, and run the command again, or add --accept-data-loss; an unreadable archive has its own row above");
             return ExitCode.PROBLEMS;
         }
         if (!dryRun) {

@@ -82,7 +82,8 @@ final class StreamCheck extends ConnectedCommand {
             if (info.archive() != null) {
                 problems.addAll(checkEvicted(stream, nodes, connection.loop()));
             }
-            if (problems.isEmpty()) {
+            boolean readable = problems.isEmpty();
+            if (readable) {
                 read = records ? read(stream, info, problems) : 0;
                 problems.addAll(TailCheck.run(
                                 readMetadata(stream, nodes, connection.loop()),
@@ -96,8 +97,11 @@ final class StreamCheck extends ConnectedCommand {
             } else {
                 problems.forEach(System.out::println);
                 System.err.printf(
-                        "segments checked: %d, records read: %,d, problems: %d%n",
-                        info.segments().size(), read, problems.size());
+                        "segments checked: %d, records read: %,d, problems: %d%s%n",
+                        info.segments().size(),
+                        read,
+                        problems.size(),
+                        records && !readable ? "; the records are read only if the segments have no problem" : "");
             }
         }
         return problems.isEmpty() ? ExitCode.OK : ExitCode.PROBLEMS;

@@ -274,7 +274,7 @@ public final class ArchiveSetup {
                     left.removeAll(lost);
                     if (!left.isEmpty()) {
                         throw new StreamException.Invalid(
-                                "%s lacks %d evicted segments, such as %s; copy the objects of %s there first, or use --replace once that store is destroyed"
+                                "%s lacks %d evicted segments, such as %s; copy the objects of %s there first; if that store is gone, --replace gives up only these segments"
                                         .formatted(change.next().getUri(), left.size(), left.first(), from));
                     }
                 });

@@ -101,7 +101,8 @@ final class ArchiveSource implements SegmentSource {
                         return SegmentSources.outdated(segment);
                     }
                     return failure instanceof StreamException.DataLost
-                            ? new LedgerException.DataLost("%s, in %s".formatted(failure.getMessage(), segment))
+                            ? new LedgerException.DataLost(
+                                    "%s, in %s; see 'daybook archive check'".formatted(failure.getMessage(), segment))
                             : failure;
                 })
                 .recover(
