@@ -35,6 +35,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
@@ -176,6 +177,12 @@ record NamedStream(
                     return OptionalLong.of(segment.startTimestamp()
                             + (long) (share * (segment.maxTimestamp() - segment.startTimestamp())));
                 }));
+    }
+
+    @Override
+    public boolean isArchiveProgressing() {
+        Archive archive = components.streams().archive();
+        return archive != null && archive.cache().isProgressing();
     }
 
     @Override

@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loop;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.owned.SharedTails;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Gap;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
@@ -19,6 +24,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -142,6 +149,32 @@ class ArchiveReadTest extends ArchiveFixture {
         for (int i = 0; i < readers.size(); i++) {
             assertThat(offsets(readers.get(i))).isEqualTo(offsetsFrom(i));
         }
+    }
+
+    @Test
+    void followersKeepTheirDownloadsWhileTheCacheIsBusy() {
+        int blocks = 24;
+        create(CONFIG);
+        segment(blocks, 600_000);
+        segments(1);
+        run(1);
+        world.config = world.config.withArchive(world.config.archive().withMemory(DataSize.mebibytes(2)));
+        Namespace proxy = world.process("proxy");
+        Loop proxyLoop = world.sim.node("proxy").loop("followers");
+        // This memory suffices for eight readers.
+        SharedTails tails =
+                new SharedTails(proxy, proxyLoop, ProxyMemory.of(DataSize.mebibytes(48), proxyLoop.clock()));
+        LogStream followed = world.await(proxy.open("s"));
+        store.delay(Duration.ofMillis(500));
+
+        List<CompletableFuture<Records>> reads = IntStream.range(0, 3 * blocks)
+                .mapToObj(index -> tails.follow(followed, index * 7L % blocks, ReaderOptions.DEFAULT, null))
+                .map(follower -> follower.next(1, 1, ROUND).whenComplete((records, failure) -> follower.close()))
+                .toList();
+
+        long requests = store.requests();
+        assertThat(reads).allSatisfy(read -> assertThat(world.await(read)).hasSize(1));
+        assertThat(store.requests() - requests).isLessThan(reads.size() * 5L / 4);
     }
 
     @Test

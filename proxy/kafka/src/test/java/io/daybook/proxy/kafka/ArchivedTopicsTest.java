@@ -165,8 +165,8 @@ final class ArchivedTopicsTest {
 
         var events =
                 IntStream.range(0, 12).mapToObj(i -> get("text/event-stream")).toList();
-        var pages =
-                IntStream.range(0, 12).mapToObj(i -> get("application/json")).toList();
+        eventually()
+                .untilAsserted(() -> assertThat(get("application/json").join()).contains("READ_STALLED"));
         appendSegment("orders/1", "local");
         try (var consumer = proxies.consumer(Map.of("auto.offset.reset", "none"));
                 GroupConnection connection = new GroupConnection(proxy)) {
@@ -179,7 +179,7 @@ final class ArchivedTopicsTest {
             assertThat(GroupClients.read(consumer, 3)).containsExactly("a", "b", "c");
         }
         assertThat(offset(OffsetSpec.forTimestamp(1))).isZero();
-        pages.forEach(body -> assertThat(body.join()).contains("\"offset\":0"));
+        assertThat(get("application/json").join()).contains("\"offset\":0");
         events.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1", "id: 2"));
     }
 

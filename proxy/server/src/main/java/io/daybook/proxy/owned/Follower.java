@@ -180,8 +180,8 @@ final class Follower implements StreamReader {
             knownTail = Math.max(offset, sharedTail().end());
         }
         if (readerMemory.budget().waiting() > 0
-                && readerMemory.bytes() > 0
-                && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
+                && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS
+                && !(records.equals(Records.NONE) && awaitsBusyArchive())) {
             closeReader();
         }
         if (responseMemory != null) {
@@ -365,36 +365,26 @@ final class Follower implements StreamReader {
             closeReaderWhenIdle();
             if (records == null) {
                 fail(read, failure);
-                return;
-            }
-            boolean empty = records.equals(Records.NONE);
-            if (empty) {
+            } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
                 yieldIfEvicted();
-            }
-            long end = reader.offset();
-            if (closeReason != null || (empty && remainingNanos(read) > 0)) {
                 serve(read, false);
-            } else if (empty || readerMemory.bytes() > 0 || readerMemory.tryResize(ProxyMemory.READER_BYTES)) {
-                undelivered = empty ? null : records;
-                deliver(read, records, end);
             } else {
-                // The reader has yielded its memory. If the response cannot take the records now, they are read again.
-                closeReader();
-                deliver(read, records, end);
+                undelivered = records.equals(Records.NONE) ? null : records;
+                deliver(read, records, reader.offset());
             }
         });
     }
 
     /**
      * Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other
-     * reads. The reader stays open, because a busy cache would drop the download before a new reader has its memory.
+     * reads. The download continues without the reader.
      */
     private void yieldIfEvicted() {
-        if (closeReason != null || readerMemory.budget().waiting() == 0) {
+        if (closeReason != null || readerMemory.budget().waiting() == 0 || awaitsBusyArchive()) {
             return;
         }
         if (offset < localOffset) {
-            readerMemory.release();
+            closeReader();
         } else if (!describing) {
             describing = true;
             // After a failure, the next wait repeats the lookup.
@@ -404,6 +394,10 @@ final class Follower implements StreamReader {
                 localOffset = archive == null ? 0 : archive.localOffset();
             });
         }
+    }
+
+    private boolean awaitsBusyArchive() {
+        return stream instanceof MetadataCache.Prefetching cached && cached.isArchiveProgressing();
     }
 
     /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */

@@ -3,6 +3,7 @@ package io.daybook.proxy.service;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
+import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
@@ -264,14 +265,6 @@ final class PageReader {
                     : reader.next(limit, step, READ_TIMEOUT);
             return read.thenCompose(chunk -> {
                 Reservation reservation = memory.reservation();
-                if (readerMemory.bytes() == 0 && !readerMemory.tryResize(ProxyMemory.READER_BYTES)) {
-                    // Without a reservation for the reader, the page must neither wait with this chunk nor read
-                    // another.
-                    if (!reservation.tryResize(memory.bytes(chunk))) {
-                        throw reservation.rejection();
-                    }
-                    return add(chunk, 0, 0);
-                }
                 if (isEmpty()) {
                     return reserve(reservation, memory.bytes(chunk)).thenCompose(reserved -> add(chunk, limit, bytes));
                 }
@@ -282,22 +275,23 @@ final class PageReader {
         }
 
         /**
-         * Stops waiting for the archive early if the page has records. Otherwise the reader, which holds no records
-         * yet, releases its memory to other reads. It keeps waiting, because a busy cache would drop the download
-         * before the client's retry.
+         * Stops waiting for the archive early if the page has records, or if the store is stalled and other reads need
+         * the memory. The download continues, and serves the next request.
          */
         private CompletableFuture<Records> readEvicted(int limit, long bytes, Deadline deadline) {
             return reader.next(limit, bytes, ARCHIVE_WAIT_STEP).thenCompose(chunk -> {
                 if (!chunk.equals(Records.NONE) || !isEmpty()) {
                     return CompletableFuture.completedFuture(chunk);
                 }
-                if (deadline.expired(loop.clock())) {
+                boolean progressing =
+                        stream instanceof MetadataCache.Prefetching cached && cached.isArchiveProgressing();
+                if (deadline.expired(loop.clock())
+                        || (!progressing && readerMemory.budget().waiting() > 0)) {
                     throw new StreamException.ReadStalled(
                             "offset %d of stream %s is in the archive, which has not returned it in time; try again, check 'daybook archive status', or raise client.archive.memory for many readers"
                                     .formatted(next, stream.name()),
                             null);
                 }
-                readerMemory.release();
                 return readEvicted(limit, bytes, deadline);
             });
         }
