@@ -13,6 +13,7 @@ import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.archive.ArchivedEntries;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.RestoreMutations;
@@ -92,19 +93,27 @@ final class StreamCopies {
     }
 
     /**
-     * Reads the copies of a stream, except its garbage. If this generation had continued the stream before the backup,
-     * the unlisted copies of earlier ones belong to another history, and are left out too.
+     * Reads the copies of a stream, except its garbage. If a generation of this archive had taken the stream over
+     * before the backup, the unlisted copies of earlier ones belong to another history, and are left out too.
      */
     static Promise<StreamCopies> read(Archive archive, StreamMetadata stream) {
         ArchiveRecord state = stream.stored().getArchive();
+        Set<String> garbage =
+                state.getGarbageList().stream().map(GarbageCopy::getCopy).collect(Collectors.toSet());
         Set<String> listed = ArchiveState.listedCopies(stream);
-        return read(
+        long number = ArchiveFormat.generationNumber(state.getGeneration());
+        Promise<Boolean> takenOver = number > 1
+                ? archive.checkIdentity()
+                        .thenCompose(right -> archive.generations())
+                        .thenApply(names -> names.contains(state.getGeneration()))
+                : archive.loop().completed(false);
+        return takenOver.thenCompose(excludes -> read(
                 archive,
                 stream.id(),
-                state.getGarbageList().stream().map(GarbageCopy::getCopy).collect(Collectors.toSet()),
-                copy -> copy.own()
+                garbage,
+                copy -> !excludes
                         || listed.contains(name(copy.segment()))
-                        || !state.getGeneration().equals(archive.generation()));
+                        || ArchiveFormat.generationNumber(copy.generation()) >= number));
     }
 
     /** Reads the indexes, and then the {@code info}. */

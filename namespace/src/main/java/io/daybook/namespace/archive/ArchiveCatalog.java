@@ -47,12 +47,14 @@ public record ArchiveCatalog(Archive archive) {
      * A copy with a valid index.
      *
      * @param segment the segment as an evicted one
+     * @param generation the name of the generation that has made it
      * @param own whether the current generation has made it
      * @param head a lower bound of the stream's head. It is 0 unless the copy is {@code own}, because the cluster of an
      *     earlier generation may have continued the stream with other records, and truncated those.
      * @param complete whether all its objects are listed with their full size
      */
-    public record Copy(SegmentInfo segment, boolean own, long head, boolean complete, long writtenMillis) {}
+    public record Copy(
+            SegmentInfo segment, String generation, boolean own, long head, boolean complete, long writtenMillis) {}
 
     /** @param damaged the reason for each copy whose index exists, but is invalid */
     public record Copies(List<Copy> valid, SortedMap<String, String> damaged) {
@@ -167,6 +169,7 @@ public record ArchiveCatalog(Archive archive) {
                                     .add(new Copy(
                                             StreamMetadataFormat.segment(index.getSegment())
                                                     .storedIn(copy, true),
+                                            index.getGeneration(),
                                             own,
                                             own ? index.getHead() : 0,
                                             listed.dataBytes >= bytes,

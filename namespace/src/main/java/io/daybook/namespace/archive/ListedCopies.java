@@ -53,24 +53,26 @@ final class ListedCopies {
      * Describes the evicted segments that have no complete copy in {@code archive}. Null stands for an empty archive.
      */
     Promise<SortedSet<String>> unreadableIn(@Nullable Archive archive) {
-        return compare(archive, false);
+        return compare(archive, null);
     }
 
     /** Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. */
-    Promise<SortedSet<String>> adaptTo(Archive archive) {
-        return compare(archive, true);
+    Promise<SortedSet<String>> adaptTo(Archive archive, String generation) {
+        return compare(archive, generation);
     }
 
-    private Promise<SortedSet<String>> compare(@Nullable Archive archive, boolean adapt) {
+    /** Changes the streams unless {@code generation} is null. */
+    private Promise<SortedSet<String>> compare(@Nullable Archive archive, @Nullable String generation) {
         SortedSet<String> unreadable = new TreeSet<>();
         return forEachStream(stream -> absent(archive, stream).thenCompose(absent -> {
                     absent.stream()
                             .filter(SegmentInfo::evicted)
                             .forEach(segment ->
                                     unreadable.add("segment %d of stream %s".formatted(segment.seq(), stream.name())));
-                    return adapt
+                    return generation != null
                             ? forget(
                                     stream.id(),
+                                    generation,
                                     absent.stream().map(SegmentInfo::copy).toList())
                             : loop.completed(null);
                 }))
@@ -100,16 +102,16 @@ final class ListedCopies {
                                 .toList());
     }
 
-    private Promise<Void> forget(StreamId stream, List<String> copies) {
+    private Promise<Void> forget(StreamId stream, String generation, List<String> copies) {
         int count = Math.min(copies.size(), SEGMENTS_PER_WRITE);
         return new StreamMetadataHandle(streams, stream, loop)
                 .change(
-                        ArchiveMutations.forgetCopies(Set.copyOf(copies.subList(0, count))),
+                        ArchiveMutations.forgetCopies(generation, Set.copyOf(copies.subList(0, count))),
                         Deadline.after(loop.clock(), METADATA_TIMEOUT),
                         () -> true)
                 .thenCompose(done -> count == copies.size()
                         ? loop.<Void>completed(null)
-                        : forget(stream, copies.subList(count, copies.size())))
+                        : forget(stream, generation, copies.subList(count, copies.size())))
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> null);
     }
 

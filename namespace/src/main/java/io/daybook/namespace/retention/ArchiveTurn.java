@@ -165,8 +165,11 @@ final class ArchiveTurn {
                     .thenCompose(written -> archive.checkOwnership())
                     // The store may have been another one until that check.
                     .thenCompose(owned -> archive.readIndex(id, copy))
-                    .thenCompose(index -> change(ArchiveMutations.commitCopy(segment, copy)))
-                    .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
+                    // A restore would ignore a copy that has begun before a takeover.
+                    .thenCompose(index -> index.getGeneration().equals(archive.generation())
+                            ? change(ArchiveMutations.commitCopy(segment, copy))
+                                    .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
+                            : loop.<Void>completed(null))
                     .recoverWith(LedgerException.class, failure -> failUnlessRemoved(segment, failure));
         });
     }

@@ -421,10 +421,27 @@ class ArchiveRestoreTest {
         release(accepting(false));
         tool.resumeCollection();
         init(ArchiveSetup.Mode.TAKE_OVER);
-        runUntil(() -> metadata("s").stored().getArchive().getGeneration().startsWith("2-"));
 
         compacted.forEach(store::write);
         backUp(false).run();
+        release(accepting(false));
+
+        assertThat(read("s")).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    @Tag("soak")
+    void takesTheCopiesOfAGenerationThatIsNewerThanTheBackup() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 1);
+        runUntil(() -> metadata("s").segments().get(0).copy() != null);
+        Runnable loss = backUp(false);
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        append("s", 2);
+        runUntil(() -> copies("s").size() == 3);
+        loss.run();
+        wipeBookies();
+
         release(accepting(false));
 
         assertThat(read("s")).containsExactly(0L, 1L, 2L);

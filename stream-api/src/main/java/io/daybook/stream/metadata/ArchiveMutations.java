@@ -133,20 +133,21 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Follows a change of the store: the {@code info} is written again, and so are the {@code absent} copies of
-     * segments that have their ledgers.
+     * Follows a change of the store or its generation: the {@code info} is written again, and so are the {@code absent}
+     * copies of segments that have their ledgers.
      */
-    public static Mutation forgetCopies(Set<String> absent) {
+    public static Mutation forgetCopies(String generation, Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
         return change(
                 "forget-copies",
                 current -> state(current).getInfoDigest() != 0
+                        || !state(current).getGeneration().equals(generation)
                         || current.segments().stream().anyMatch(affected),
                 (current, next) -> {
                     next.segments.replaceAll(
                             segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
-                    next.changeArchive(ArchiveRecord.Builder::clearInfoDigest);
+                    next.changeArchive(archive -> archive.clearInfoDigest().setGeneration(generation));
                 });
     }
 
