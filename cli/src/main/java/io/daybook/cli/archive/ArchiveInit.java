@@ -131,8 +131,8 @@ final class ArchiveInit extends ConnectedCommand {
             return ExitCode.OK;
         }
         System.err.printf(
-                "the archive lacks %d evicted segments, such as %s; copy their objects into it, or truncate their streams%n",
-                unreadable.size(), unreadable.first());
+                "the archive %s, but lacks %d evicted segments, such as %s; copy their objects into it, or see 'daybook archive check'%n",
+                dryRun ? "can be used" : "is in use now", unreadable.size(), unreadable.first());
         return ExitCode.PROBLEMS;
     }
 }

@@ -178,6 +178,27 @@ class ArchiveReadTest extends ArchiveFixture {
     }
 
     @Test
+    void aProxysSearchNamesTheArchiveThatItWaitsFor() {
+        evictBlocks();
+        SharedTails tails =
+                new SharedTails(world.process("proxy"), world.sim.node("proxy").loop("followers"));
+        store.delay(Duration.ofSeconds(100));
+
+        CompletableFuture<StreamReader> search = tails.open("s", StartPosition.txid(45), ReaderOptions.DEFAULT);
+        world.sim.runFor(Duration.ofSeconds(2));
+        assertThat(tails.memory().readers().used()).isZero();
+        assertThatThrownBy(() -> world.await(search))
+                .isInstanceOf(StreamException.ReadStalled.class)
+                .hasMessageContaining("archive status");
+
+        store.delay(Duration.ofSeconds(1));
+        run(4);
+        assertThat(world.await(tails.open("s", StartPosition.txid(85), ReaderOptions.DEFAULT))
+                        .offset())
+                .isEqualTo(9);
+    }
+
+    @Test
     void aSlowReaderDownloadsEachBlockOnce() {
         evictBlocks();
         world.config = world.config.withReader(

@@ -3,15 +3,19 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times
@@ -23,12 +27,18 @@ import java.util.function.Supplier;
 public final class ReaderOpening {
     private static final Duration SLOW_SEARCH = Duration.ofMillis(500);
 
+    /**
+     * Downloads can queue for longer than the store's timeout. This limit precedes that of a request, whose error names
+     * no cause.
+     */
+    private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(45);
+
     private final LogStream stream;
     private final ReaderOptions options;
     private final Reservation memory;
     private final Supplier<CompletableFuture<Boolean>> reserve;
     private final Loop loop;
-    private boolean searching = true;
+    private Loop.@Nullable Timer timer;
     private boolean released;
 
     /**
@@ -50,7 +60,8 @@ public final class ReaderOpening {
 
     /**
      * Reserves the memory, and opens a reader at {@code start} with {@code opener}. The caller must release the memory,
-     * also after a failure. Fails with Throttled if no memory becomes free.
+     * also after a failure. Fails with Throttled if no memory becomes free, and with ReadStalled if the archive does
+     * not respond.
      */
     public CompletableFuture<StreamReader> open(StartPosition start, Supplier<CompletableFuture<StreamReader>> opener) {
         return withMemory(isSearch(start) ? () -> search(opener.get()) : opener);
@@ -70,23 +81,35 @@ public final class ReaderOpening {
 
     private CompletableFuture<StreamReader> search(CompletableFuture<StreamReader> opening) {
         return Async.on(loop, () -> {
-            Loop.Timer timer = loop.schedule(SLOW_SEARCH.toNanos(), this::releaseIfEvicted);
-            return loop.<StreamReader>adopt(opening)
-                    .whenComplete((reader, failure) -> {
-                        timer.cancel();
-                        searching = false;
-                    })
+            Promise<StreamReader> found = loop.promise();
+            timer = loop.schedule(SLOW_SEARCH.toNanos(), () -> releaseIfEvicted(found));
+            loop.<StreamReader>adopt(opening)
+                    .onComplete(
+                            reader -> {
+                                if (!found.complete(reader)) {
+                                    reader.close();
+                                }
+                            },
+                            found::completeExceptionally);
+            return found.whenComplete(
+                            (reader, failure) -> Objects.requireNonNull(timer).cancel())
                     .thenCompose(reader -> released ? reopen(reader) : loop.completed(reader));
         });
     }
 
     /** If the stream cannot be described, the search keeps its memory. */
-    private void releaseIfEvicted() {
+    private void releaseIfEvicted(Promise<StreamReader> found) {
         Futures.whenDone(stream.describe(), loop, (info, failure) -> {
             ArchiveStatus archive = info == null ? null : info.archive();
-            if (searching && archive != null && archive.evictedBytes() > 0) {
+            if (!found.isDone() && archive != null && archive.evictedBytes() > 0) {
                 released = true;
                 memory.release();
+                timer = loop.schedule(
+                        ARCHIVE_TIMEOUT.toNanos(),
+                        () -> found.completeExceptionally(new StreamException.ReadStalled(
+                                "the search in stream %s has timed out, probably because of the archive; try again, or check 'daybook archive status'"
+                                        .formatted(stream.name()),
+                                null)));
             }
         });
     }
