@@ -89,13 +89,6 @@ public interface MetadataCache {
          * @param offset returns the follower's current offset, on any thread
          */
         Runnable prefetchMetadata(LongSupplier offset);
-
-        /**
-         * Returns whether this process is receiving blocks from the archive. A read that waits for one must then keep
-         * waiting, because other downloads would displace its block before a retry. Otherwise it can give up, and its
-         * retry finds the block.
-         */
-        boolean isArchiveProgressing();
     }
 
     /**

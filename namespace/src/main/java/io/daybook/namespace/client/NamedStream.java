@@ -35,7 +35,6 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
-import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
@@ -177,12 +176,6 @@ record NamedStream(
                     return OptionalLong.of(segment.startTimestamp()
                             + (long) (share * (segment.maxTimestamp() - segment.startTimestamp())));
                 }));
-    }
-
-    @Override
-    public boolean isArchiveProgressing() {
-        Archive archive = components.streams().archive();
-        return archive != null && archive.cache().isProgressing();
     }
 
     @Override

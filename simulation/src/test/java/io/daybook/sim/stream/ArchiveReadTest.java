@@ -152,7 +152,7 @@ class ArchiveReadTest extends ArchiveFixture {
     }
 
     @Test
-    void followersKeepTheirDownloadsWhileTheCacheIsBusy() {
+    void followersOfASlowStoreAdvanceAndLeaveMemoryToOthers() {
         int blocks = 24;
         create(CONFIG);
         segment(blocks, 600_000);
@@ -165,16 +165,20 @@ class ArchiveReadTest extends ArchiveFixture {
         SharedTails tails =
                 new SharedTails(proxy, proxyLoop, ProxyMemory.of(DataSize.mebibytes(48), proxyLoop.clock()));
         LogStream followed = world.await(proxy.open("s"));
-        store.delay(Duration.ofMillis(500));
+        store.delay(Duration.ofSeconds(2));
 
         List<CompletableFuture<Records>> reads = IntStream.range(0, 3 * blocks)
                 .mapToObj(index -> tails.follow(followed, index * 7L % blocks, ReaderOptions.DEFAULT, null))
-                .map(follower -> follower.next(1, 1, ROUND).whenComplete((records, failure) -> follower.close()))
+                .map(follower ->
+                        follower.next(1, 1, ROUND.multipliedBy(5)).whenComplete((records, failure) -> follower.close()))
                 .toList();
 
         long requests = store.requests();
+        world.sim.runFor(Duration.ofSeconds(40));
+        assertThat(reads).filteredOn(read -> !read.isDone()).hasSizeGreaterThan(16);
+        assertThat(tails.memory().readers().waiting()).isZero();
         assertThat(reads).allSatisfy(read -> assertThat(world.await(read)).hasSize(1));
-        assertThat(store.requests() - requests).isLessThan(reads.size() * 5L / 4);
+        assertThat(store.requests() - requests).isLessThan(reads.size() * 3L / 2);
     }
 
     @Test

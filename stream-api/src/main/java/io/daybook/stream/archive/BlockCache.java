@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Downloads and caches the indexes and blocks of copies within one memory budget. Downloads belong to the cache, so
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * takes at most half of the budget. If downloads take most of it, further reads wait for their turn. Callers must not
  * keep a block.
  *
- * <p>Thread safety: confined to the archive's loop, except {@link #isProgressing}.
+ * <p>Thread safety: confined to the archive's loop.
  */
 public final class BlockCache {
     private static final long RANGE_BYTES_MAX = 8 << 20;
@@ -43,8 +42,6 @@ public final class BlockCache {
 
     /** After this time, a prefetched block no longer keeps other readers from reading ahead. */
     private static final Duration PREFETCH_LIFETIME = Duration.ofSeconds(30);
-
-    private static final Duration PROGRESS_PERIOD = Duration.ofSeconds(1);
 
     private record Key(String copy, int block) {}
 
@@ -71,7 +68,6 @@ public final class BlockCache {
     private long loadingBytes;
     private long prefetchedBytes;
     private long usedBytes;
-    private volatile @Nullable Deadline progress;
 
     BlockCache(
             long budget,
@@ -91,12 +87,6 @@ public final class BlockCache {
     /** Returns the memory of the cached objects and of the downloads in flight. */
     public long bytes() {
         return indexBytes + loadingBytes + prefetchedBytes + usedBytes;
-    }
-
-    /** Returns whether a download has completed within the last second. May be called from any thread. */
-    public boolean isProgressing() {
-        Deadline until = progress;
-        return until != null && !until.expired(loop.clock());
     }
 
     // ---- indexes
@@ -229,7 +219,6 @@ public final class BlockCache {
     }
 
     private void onLoaded(BlockRange range, byte[] content) {
-        progress = Deadline.after(loop.clock(), PROGRESS_PERIOD);
         for (int block = range.first(); block < range.end(); block++) {
             int position = range.positionOf(block);
             int length = range.index().getBlocks(block).getLength();

@@ -165,8 +165,8 @@ final class ArchivedTopicsTest {
 
         var events =
                 IntStream.range(0, 12).mapToObj(i -> get("text/event-stream")).toList();
-        eventually()
-                .untilAsserted(() -> assertThat(get("application/json").join()).contains("READ_STALLED"));
+        var pages =
+                IntStream.range(0, 12).mapToObj(i -> get("application/json")).toList();
         appendSegment("orders/1", "local");
         try (var consumer = proxies.consumer(Map.of("auto.offset.reset", "none"));
                 GroupConnection connection = new GroupConnection(proxy)) {
@@ -179,7 +179,7 @@ final class ArchivedTopicsTest {
             assertThat(GroupClients.read(consumer, 3)).containsExactly("a", "b", "c");
         }
         assertThat(offset(OffsetSpec.forTimestamp(1))).isZero();
-        assertThat(get("application/json").join()).contains("\"offset\":0");
+        pages.forEach(body -> assertThat(body.join()).contains("\"offset\":0"));
         events.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1", "id: 2"));
     }
 
@@ -209,6 +209,19 @@ final class ArchivedTopicsTest {
 
         storeResponds.complete(null);
         searches.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1"));
+    }
+
+    @Test
+    void aPageFailsIfTheStoreDoesNotRespond() throws Exception {
+        initArchive();
+        daybook.setDefaults(daybook.defaults().withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO)));
+        create(Map.of());
+        appendSegment("orders", "a");
+        appendSegment("orders", "b");
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        storeResponds = new CompletableFuture<>();
+
+        assertThat(get("application/json").join()).contains("READ_STALLED", "archive status");
     }
 
     private static ListOffsetsRequest.Builder searchByTime() {

@@ -52,6 +52,7 @@ final class Follower implements StreamReader {
     private final LogStream stream;
     private final ReaderOptions options;
     private final Reservation readerMemory;
+    private final Reservation archiveTurn;
     private final @Nullable ResponseMemory responseMemory;
     private final Loop loop;
 
@@ -68,6 +69,7 @@ final class Follower implements StreamReader {
     // The records before this offset are known to be only in the archive.
     private long localOffset;
     private boolean describing;
+    private boolean hasArchiveTurn;
 
     private TailShard.@Nullable FollowedStream joined;
     private Runnable stopPrefetching = () -> {};
@@ -85,6 +87,7 @@ final class Follower implements StreamReader {
      * Creates a follower that starts at {@code offset}.
      *
      * @param privateReader a reader at {@code offset} whose memory is reserved in {@code readerMemory}, or null
+     * @param archiveTurn see {@link SharedTails#newArchiveTurn}
      * @param responseMemory the memory for responses, or null if the records are not sent to a client
      */
     Follower(
@@ -94,6 +97,7 @@ final class Follower implements StreamReader {
             ReaderOptions options,
             @Nullable StreamReader privateReader,
             Reservation readerMemory,
+            Reservation archiveTurn,
             @Nullable ResponseMemory responseMemory) {
         this.tails = tails;
         this.stream = stream;
@@ -101,6 +105,7 @@ final class Follower implements StreamReader {
         this.options = options;
         this.privateReader = privateReader;
         this.readerMemory = readerMemory;
+        this.archiveTurn = archiveTurn;
         this.responseMemory = responseMemory;
         this.loop = tails.loop();
         loop.execute(() -> {
@@ -179,9 +184,11 @@ final class Follower implements StreamReader {
         if (closeReason == null && followed().failure() == null) {
             knownTail = Math.max(offset, sharedTail().end());
         }
-        if (readerMemory.budget().waiting() > 0
-                && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS
-                && !(records.equals(Records.NONE) && awaitsBusyArchive())) {
+        if (offset >= localOffset) {
+            endArchiveTurn();
+        }
+        boolean awaitsArchive = hasArchiveTurn && records.equals(Records.NONE);
+        if (!awaitsArchive && isContended() && loop.clock().nanos() - openedNanos > TIME_SLICE_NANOS) {
             closeReader();
         }
         if (responseMemory != null) {
@@ -327,11 +334,23 @@ final class Follower implements StreamReader {
             // Memory may have been reserved for records that the shared tail has evicted since.
             responseMemory.reservation().release();
         }
+        if (offset < localOffset && !hasArchiveTurn) {
+            reserve(archiveTurn, 1, read, granted -> {
+                hasArchiveTurn = granted;
+                if (granted && closeReason == null) {
+                    openReader(read);
+                } else {
+                    complete(read, Records.NONE);
+                }
+            });
+            return;
+        }
         reserve(readerMemory, ProxyMemory.READER_BYTES, read, granted -> {
             if (granted && closeReason == null) {
                 Promise<StreamReader> opening = loop.adopt(stream.openReader(StartPosition.offset(offset), options));
                 Futures.whenDone(opening, loop, (opened, failure) -> onOpened(read, opened, failure));
             } else {
+                endArchiveTurn();
                 complete(read, Records.NONE);
             }
         });
@@ -342,6 +361,7 @@ final class Follower implements StreamReader {
         openedNanos = loop.clock().nanos();
         if (opened == null) {
             readerMemory.release();
+            endArchiveTurn();
             fail(read, failure);
         } else if (closeReason != null || followed().failure() != null) {
             closeReader();
@@ -365,26 +385,35 @@ final class Follower implements StreamReader {
             closeReaderWhenIdle();
             if (records == null) {
                 fail(read, failure);
-            } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                return;
+            }
+            boolean empty = records.equals(Records.NONE);
+            long end = reader.offset();
+            if (empty) {
                 yieldIfEvicted();
+            }
+            if (closeReason != null || (empty && remainingNanos(read) > 0)) {
                 serve(read, false);
             } else {
-                undelivered = records.equals(Records.NONE) ? null : records;
-                deliver(read, records, reader.offset());
+                undelivered = empty ? null : records;
+                deliver(read, records, end);
             }
         });
     }
 
     /**
-     * Passes the reader's memory on while it waits for the archive, so that an outage of the store does not block other
-     * reads. The download continues without the reader.
+     * While others need memory, a reader that waits for the archive must get a turn. Otherwise it is closed, and queues
+     * for one.
      */
     private void yieldIfEvicted() {
-        if (closeReason != null || readerMemory.budget().waiting() == 0 || awaitsBusyArchive()) {
+        if (closeReason != null || hasArchiveTurn || !isContended()) {
             return;
         }
         if (offset < localOffset) {
-            closeReader();
+            hasArchiveTurn = archiveTurn.tryResize(1);
+            if (!hasArchiveTurn) {
+                closeReader();
+            }
         } else if (!describing) {
             describing = true;
             // After a failure, the next wait repeats the lookup.
@@ -396,8 +425,17 @@ final class Follower implements StreamReader {
         }
     }
 
-    private boolean awaitsBusyArchive() {
-        return stream instanceof MetadataCache.Prefetching cached && cached.isArchiveProgressing();
+    private void endArchiveTurn() {
+        if (hasArchiveTurn) {
+            hasArchiveTurn = false;
+            archiveTurn.release();
+        }
+    }
+
+    /** Returns whether other reads wait for something that this follower's reader holds. */
+    private boolean isContended() {
+        return readerMemory.budget().waiting() > 0
+                || (hasArchiveTurn && archiveTurn.budget().waiting() > 0);
     }
 
     /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */
@@ -411,7 +449,7 @@ final class Follower implements StreamReader {
 
     /** While other followers wait for reader memory, an idle one may keep it only for a time slice. */
     private long idleTimeoutNanos() {
-        return readerMemory.budget().waiting() > 0 ? TIME_SLICE_NANOS : IDLE_TIMEOUT_NANOS;
+        return isContended() ? TIME_SLICE_NANOS : IDLE_TIMEOUT_NANOS;
     }
 
     private void checkIdle() {
@@ -433,6 +471,7 @@ final class Follower implements StreamReader {
         if (reader != null) {
             reader.close();
             readerMemory.release();
+            endArchiveTurn();
         }
     }
 
@@ -490,6 +529,7 @@ final class Follower implements StreamReader {
         closeReader();
         stopPrefetching.run();
         readerMemory.close();
+        archiveTurn.close();
         tails.closed(this);
         if (joined != null) {
             tails.leave(joined);

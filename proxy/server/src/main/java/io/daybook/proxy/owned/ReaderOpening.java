@@ -4,6 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.LogStream;
@@ -38,6 +39,7 @@ public final class ReaderOpening {
     private final Reservation memory;
     private final Supplier<CompletableFuture<Boolean>> reserve;
     private final Loop loop;
+    private final Deadline archiveDeadline;
     private Loop.@Nullable Timer timer;
     private boolean released;
 
@@ -56,6 +58,7 @@ public final class ReaderOpening {
         this.memory = memory;
         this.reserve = reserve;
         this.loop = loop;
+        this.archiveDeadline = Deadline.after(loop.clock(), ARCHIVE_TIMEOUT);
     }
 
     /**
@@ -105,7 +108,7 @@ public final class ReaderOpening {
                 released = true;
                 memory.release();
                 timer = loop.schedule(
-                        ARCHIVE_TIMEOUT.toNanos(),
+                        Math.max(0, archiveDeadline.remainingNanos(loop.clock())),
                         () -> found.completeExceptionally(new StreamException.ReadStalled(
                                 "the search in stream %s has timed out, probably because of the archive; try again, or check 'daybook archive status'"
                                         .formatted(stream.name()),

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
@@ -32,6 +33,7 @@ public final class SharedTails implements AutoCloseable {
     private final Namespace namespace;
     private final Loops loops;
     private final ProxyMemory memory;
+    private final MemoryBudget archiveTurns;
     private final List<TailShard> shards;
 
     /**
@@ -76,6 +78,10 @@ public final class SharedTails implements AutoCloseable {
         this.namespace = namespace;
         this.loops = loops;
         this.memory = memory;
+        // A budget admits a request for more than half of its capacity early, so it needs at least two.
+        long turns = Math.max(2, memory.readers().capacity() / ProxyMemory.READER_BYTES / 2);
+        this.archiveTurns =
+                new MemoryBudget("archive turns", turns, memory.readers().clock());
         TailShard.Budget budget = new TailShard.Budget(
                 memory.streams(),
                 bufferMax.bytes(),
@@ -98,6 +104,15 @@ public final class SharedTails implements AutoCloseable {
     /** Returns the budgets that reads are charged to. */
     public ProxyMemory memory() {
         return memory;
+    }
+
+    /**
+     * Returns an empty reservation, which has the size 1 while its reader may wait for the archive. The turns cover
+     * half of the memory for readers, so that a slow or hung store leaves the rest to other reads. A reader with a turn
+     * stays open, because a busy cache would drop its download before a retry.
+     */
+    public Reservation newArchiveTurn() {
+        return archiveTurns.newReservation();
     }
 
     /** Resolves the name of a stream and opens a follower whose records are not charged to a response. */
@@ -137,7 +152,14 @@ public final class SharedTails implements AutoCloseable {
                         readerMemory.release();
                     }
                     return new Follower(
-                            shard, stream, offset, options, contended ? null : reader, readerMemory, response);
+                            shard,
+                            stream,
+                            offset,
+                            options,
+                            contended ? null : reader,
+                            readerMemory,
+                            newArchiveTurn(),
+                            response);
                 })
                 .whenComplete((follower, failure) -> {
                     if (failure != null) {
@@ -160,6 +182,7 @@ public final class SharedTails implements AutoCloseable {
                 options,
                 null,
                 memory.readers().newReservation(),
+                newArchiveTurn(),
                 response);
     }
 

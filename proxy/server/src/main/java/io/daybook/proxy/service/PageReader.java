@@ -3,7 +3,6 @@ package io.daybook.proxy.service;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
-import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
@@ -53,9 +52,11 @@ final class PageReader {
     private final ResponseMemory memory;
     private final ProxyComponents serving;
     private final Reservation readerMemory;
+    private final Reservation archiveTurn;
     private final ReplayTurns turns;
     private final Loop loop;
     private final Cleanup cleanup;
+    private volatile boolean lacksArchiveTurn;
 
     PageReader(
             LogStream stream,
@@ -72,7 +73,9 @@ final class PageReader {
         this.readerMemory = serving.tails().memory().readers().newReservation();
         this.loop = serving.loop(stream.id());
         this.cleanup = cleanup;
+        this.archiveTurn = serving.tails().newArchiveTurn();
         cleanup.add(readerMemory::close);
+        cleanup.add(archiveTurn::close);
         cleanup.add(memory.reservation()::release);
     }
 
@@ -174,7 +177,39 @@ final class PageReader {
                         demand.add(client, Math.max(0, memory.reservation().bytes() - estimate)));
     }
 
+    /**
+     * The offset of a position such as a cursor is unknown at first, so a read may find that it must start again with a
+     * turn.
+     */
     private CompletableFuture<Page> readPage(View view, int bytesMax) {
+        Deadline deadline = Deadline.after(loop.clock(), READ_TIMEOUT);
+        if (query.from().kind() == StartPosition.Kind.OFFSET
+                && view.isEvicted(query.from().value())) {
+            return readInArchiveTurn(view, bytesMax, deadline);
+        }
+        lacksArchiveTurn = false;
+        return openAndRead(view, bytesMax, deadline)
+                .exceptionallyCompose(failure -> lacksArchiveTurn
+                        ? readInArchiveTurn(view, bytesMax, deadline)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Page> readInArchiveTurn(View view, int bytesMax, Deadline deadline) {
+        return archiveTurn
+                .reserve(1, Duration.ofNanos(Math.max(0, deadline.remainingNanos(loop.clock()))), loop)
+                .thenCompose(granted -> granted
+                        ? openAndRead(view, bytesMax, deadline)
+                        : CompletableFuture.failedFuture(archiveStalled()));
+    }
+
+    private StreamException archiveStalled() {
+        return new StreamException.ReadStalled(
+                "the records of stream %s are in the archive, which has not returned them in time; try again, check 'daybook archive status', or raise client.archive.memory for many readers"
+                        .formatted(stream.name()),
+                null);
+    }
+
+    private CompletableFuture<Page> openAndRead(View view, int bytesMax, Deadline archiveDeadline) {
         return new ReaderOpening(
                         stream,
                         query.options(),
@@ -184,9 +219,14 @@ final class PageReader {
                 .open(query.from(), () -> view.openReader(query.from(), query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
-                    return new PageBuilder(reader, view).read(bytesMax).whenComplete((page, failure) -> reader.close());
+                    return new PageBuilder(reader, view, archiveDeadline)
+                            .read(bytesMax)
+                            .whenComplete((page, failure) -> reader.close());
                 })
-                .whenComplete((page, failure) -> readerMemory.release());
+                .whenComplete((page, failure) -> {
+                    readerMemory.release();
+                    archiveTurn.release();
+                });
     }
 
     private boolean startsNearTail(View view) {
@@ -222,13 +262,15 @@ final class PageReader {
     private final class PageBuilder {
         private final StreamReader reader;
         private final View view;
+        private final Deadline archiveDeadline;
         private final long tail;
         private final List<ReadRecord> records = new ArrayList<>();
         private final List<StoredBatch> batches = new ArrayList<>();
         private final List<Gap> gaps = new ArrayList<>();
         private long next;
 
-        PageBuilder(StreamReader reader, View view) {
+        PageBuilder(StreamReader reader, View view, Deadline archiveDeadline) {
+            this.archiveDeadline = archiveDeadline;
             this.reader = reader;
             this.view = view;
             this.tail = view.tail();
@@ -260,9 +302,8 @@ final class PageReader {
                 return CompletableFuture.completedFuture(page(false));
             }
             long step = memory.readSize(Math.min(bytes, ServiceLimits.LIVE_PAGE_BYTES_MAX));
-            CompletableFuture<Records> read = view.isEvicted(next)
-                    ? readEvicted(limit, step, Deadline.after(loop.clock(), READ_TIMEOUT))
-                    : reader.next(limit, step, READ_TIMEOUT);
+            CompletableFuture<Records> read =
+                    view.isEvicted(next) ? readEvicted(limit, step) : reader.next(limit, step, READ_TIMEOUT);
             return read.thenCompose(chunk -> {
                 Reservation reservation = memory.reservation();
                 if (isEmpty()) {
@@ -275,24 +316,22 @@ final class PageReader {
         }
 
         /**
-         * Stops waiting for the archive early if the page has records, or if the store is stalled and other reads need
-         * the memory. The download continues, and serves the next request.
+         * Stops waiting for the archive early if the page has records, or if other reads need the memory and no turn is
+         * free.
          */
-        private CompletableFuture<Records> readEvicted(int limit, long bytes, Deadline deadline) {
+        private CompletableFuture<Records> readEvicted(int limit, long bytes) {
             return reader.next(limit, bytes, ARCHIVE_WAIT_STEP).thenCompose(chunk -> {
                 if (!chunk.equals(Records.NONE) || !isEmpty()) {
                     return CompletableFuture.completedFuture(chunk);
                 }
-                boolean progressing =
-                        stream instanceof MetadataCache.Prefetching cached && cached.isArchiveProgressing();
-                if (deadline.expired(loop.clock())
-                        || (!progressing && readerMemory.budget().waiting() > 0)) {
-                    throw new StreamException.ReadStalled(
-                            "offset %d of stream %s is in the archive, which has not returned it in time; try again, check 'daybook archive status', or raise client.archive.memory for many readers"
-                                    .formatted(next, stream.name()),
-                            null);
+                if (archiveDeadline.expired(loop.clock())) {
+                    throw archiveStalled();
                 }
-                return readEvicted(limit, bytes, deadline);
+                if (readerMemory.budget().waiting() > 0 && !archiveTurn.tryResize(1)) {
+                    lacksArchiveTurn = true;
+                    throw archiveStalled();
+                }
+                return readEvicted(limit, bytes);
             });
         }
 
