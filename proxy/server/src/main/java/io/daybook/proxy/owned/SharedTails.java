@@ -79,7 +79,7 @@ public final class SharedTails implements AutoCloseable {
         this.loops = loops;
         this.memory = memory;
         // A budget admits a request for more than half of its capacity early, so it needs at least two.
-        long turns = Math.max(2, memory.readers().capacity() / ProxyMemory.READER_BYTES / 2);
+        long turns = Math.max(2, memory.readers().capacity() / ProxyMemory.READER_BYTES / 4);
         this.archiveTurns =
                 new MemoryBudget("archive turns", turns, memory.readers().clock());
         TailShard.Budget budget = new TailShard.Budget(
@@ -107,9 +107,9 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /**
-     * Returns an empty reservation, which has the size 1 while its reader may wait for the archive. The turns cover
-     * half of the memory for readers, so that a slow or hung store leaves the rest to other reads. A reader with a turn
-     * stays open, because a busy cache would drop its download before a retry.
+     * Returns an empty reservation, which has the size 1 while its reader may wait for the archive. The turns cover a
+     * quarter of the memory for readers, of which owned streams can borrow half, so a slow or hung store leaves some to
+     * other reads. A reader with a turn stays open, because a busy cache would drop its download before a retry.
      */
     public Reservation newArchiveTurn() {
         return archiveTurns.newReservation();
