@@ -178,7 +178,8 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(reads).filteredOn(read -> !read.isDone()).hasSizeGreaterThan(16);
         assertThat(tails.memory().readers().waiting()).isZero();
         assertThat(reads).allSatisfy(read -> assertThat(world.await(read)).hasSize(1));
-        assertThat(store.requests() - requests).isLessThan(reads.size() * 3L / 2);
+        // A follower abandons one download before it knows that its records are evicted.
+        assertThat(store.requests() - requests).isLessThanOrEqualTo(2L * reads.size());
     }
 
     @Test
