@@ -3,6 +3,7 @@ package io.daybook.namespace;
 import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.base.exec.Blocking;
+import io.daybook.stream.CompactionStatus;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
@@ -11,7 +12,6 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
-import io.daybook.stream.metadata.CompactionState;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.Collections;
@@ -275,7 +275,8 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     /** Returns the offset up to which newer records may have caused the holes that this reader has skipped. */
     private long latestPassEnd() {
         if (skippedOffsets) {
-            passEnd = CompactionState.endAfterHoles(Waiting.call(stream::describe), 0);
+            CompactionStatus compaction = Waiting.call(stream::describe).compaction();
+            passEnd = compaction == null ? 0 : compaction.passEnd();
             skippedOffsets = false;
         }
         return passEnd;
