@@ -156,6 +156,7 @@ class ArchiveKillTest {
         run("cluster", "backup", backup.toString(), "--metadata", metadata);
 
         destroyCluster();
+        settings.keySet().removeIf(key -> !key.startsWith("client.archive."));
         assertThat(run("stream", "read", STREAM, "--archive", store.location("cluster"))
                         .lines()
                         .map(String::hashCode)
