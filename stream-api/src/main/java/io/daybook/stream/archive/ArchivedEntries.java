@@ -33,10 +33,64 @@ public final class ArchivedEntries {
         this.copy = copy;
     }
 
-    /**
-     * Reads entries up to the end of their block, but at least one. They are not pooled, so they need not be closed.
-     */
+    /** A block, which is shared with the cache and with other readers. Immutable. */
+    public static final class Block {
+        private final long ledger;
+        private final ArchiveBlock block;
+        private final byte[] content;
+
+        private Block(long ledger, ArchiveBlock block, byte[] content) {
+            this.ledger = ledger;
+            this.block = block;
+            this.content = content;
+        }
+
+        /**
+         * Copies entries up to the end of the block, but at least one. They are not pooled, so they need not be closed.
+         */
+        public LedgerEntries entries(long first, int countMax, long bytesMax) {
+            List<LedgerEntry> entries = new ArrayList<>();
+            ByteBuffer buffer = ByteBuffer.wrap(content);
+            long ledgerLength = block.getLedgerLength();
+            long bytes = 0;
+            for (long entry = block.getFirstEntry(); buffer.hasRemaining() && entries.size() < countMax; entry++) {
+                int length = buffer.getInt();
+                int start = buffer.position();
+                buffer.position(start + length);
+                ledgerLength += length;
+                if (entry >= first) {
+                    bytes += length;
+                    if (bytes > bytesMax && !entries.isEmpty()) {
+                        break;
+                    }
+                    entries.add(new LedgerEntry(ledger, entry, entry - 1, ledgerLength, payload(start, length)));
+                }
+            }
+            return new LedgerEntries(entries);
+        }
+
+        /** A reader is charged only for its entries, so only one that nearly fills its block may keep that block. */
+        private ByteBuf payload(int start, int length) {
+            return length >= content.length - content.length / 16
+                    ? Unpooled.wrappedBuffer(content, start, length)
+                    : Unpooled.wrappedBuffer(Arrays.copyOfRange(content, start, start + length));
+        }
+    }
+
+    /** Reads entries as {@link Block#entries} does, for a caller on the archive's loop. */
     public Promise<LedgerEntries> read(long first, int countMax, long bytesMax) {
+        return blockOf(first).thenApply(block -> block.entries(first, countMax, bytesMax));
+    }
+
+    /** Returns the block with the entry {@code first}, and charges it to {@code loan}. */
+    public Promise<Block> borrow(long first, BlockCache.Loan loan) {
+        return blockOf(first).thenApply(block -> {
+            loan.add(block.content.length);
+            return block;
+        });
+    }
+
+    private Promise<Block> blockOf(long first) {
         attemptedEnd = Long.MAX_VALUE;
         return cache.index(stream, copy).thenCompose(index -> {
             int number = firstBlock(index, block -> endEntry(block) <= first);
@@ -46,31 +100,8 @@ public final class ArchivedEntries {
             }
             ArchiveBlock block = index.getBlocks(number);
             attemptedEnd = endEntry(block);
-            return cache.block(index, number).thenApply(content -> {
-                List<LedgerEntry> entries = new ArrayList<>();
-                ByteBuffer buffer = ByteBuffer.wrap(content);
-                long ledgerLength = block.getLedgerLength();
-                long bytes = 0;
-                for (long entry = block.getFirstEntry(); buffer.hasRemaining() && entries.size() < countMax; entry++) {
-                    int length = buffer.getInt();
-                    int start = buffer.position();
-                    buffer.position(start + length);
-                    ledgerLength += length;
-                    if (entry >= first) {
-                        bytes += length;
-                        if (bytes > bytesMax && !entries.isEmpty()) {
-                            break;
-                        }
-                        entries.add(new LedgerEntry(
-                                index.getSegment().getLedgerId(),
-                                entry,
-                                entry - 1,
-                                ledgerLength,
-                                Unpooled.wrappedBuffer(Arrays.copyOfRange(content, start, start + length))));
-                    }
-                }
-                return new LedgerEntries(entries);
-            });
+            return cache.block(index, number)
+                    .thenApply(content -> new Block(index.getSegment().getLedgerId(), block, content));
         });
     }
 

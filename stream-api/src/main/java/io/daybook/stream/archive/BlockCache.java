@@ -15,6 +15,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -25,10 +26,10 @@ import java.util.function.IntPredicate;
  * reader.
  *
  * <p>A block is <em>loading</em>, then <em>prefetched</em> if no read waits for it, and then <em>used</em>. Read-ahead
- * takes at most half of the budget. If downloads take most of it, further reads wait for their turn. Callers must not
- * keep a block.
+ * takes at most half of the budget. If downloads take most of it, further reads wait for their turn. A caller that
+ * passes a block to another loop must charge it to a {@link Loan}.
  *
- * <p>Thread safety: confined to the archive's loop.
+ * <p>Thread safety: confined to the archive's loop, except for loans.
  */
 public final class BlockCache {
     private static final long RANGE_BYTES_MAX = 8 << 20;
@@ -68,6 +69,8 @@ public final class BlockCache {
     private long loadingBytes;
     private long prefetchedBytes;
     private long usedBytes;
+    private final AtomicLong lentBytes = new AtomicLong();
+    private volatile boolean awaitsLoans;
 
     BlockCache(
             long budget,
@@ -87,6 +90,41 @@ public final class BlockCache {
     /** Returns the memory of the cached objects and of the downloads in flight. */
     public long bytes() {
         return indexBytes + loadingBytes + prefetchedBytes + usedBytes;
+    }
+
+    /**
+     * The blocks that are on their way to one reader. They count as downloads, so that the cache cannot run ahead of a
+     * busy loop. Thread-safe.
+     */
+    public final class Loan implements AutoCloseable {
+        private long bytes;
+        private boolean closed;
+
+        private Loan() {}
+
+        synchronized void add(int length) {
+            if (!closed) {
+                bytes += length;
+                lentBytes.addAndGet(length);
+            }
+        }
+
+        @Override
+        public void close() {
+            synchronized (this) {
+                closed = true;
+                lentBytes.addAndGet(-bytes);
+                bytes = 0;
+            }
+            if (awaitsLoans) {
+                awaitsLoans = false;
+                loop.execute(BlockCache.this::startDownloads);
+            }
+        }
+    }
+
+    public Loan newLoan() {
+        return new Loan();
     }
 
     // ---- indexes
@@ -199,11 +237,10 @@ public final class BlockCache {
     }
 
     private void startDownloads() {
-        while (!waiting.isEmpty()
-                && (loadingBytes == 0 || loadingBytes + waiting.element().length() <= blockBudget * 3 / 4)) {
+        while (!waiting.isEmpty() && mayStart(waiting.element())) {
             BlockRange range = waiting.remove();
             loadingBytes += range.length();
-            while (loadingBytes + prefetchedBytes + usedBytes > blockBudget
+            while (loadingBytes + lentBytes.get() + prefetchedBytes + usedBytes > blockBudget
                     && !(used.isEmpty() && prefetched.isEmpty())) {
                 if (used.isEmpty()) {
                     dropPrefetched();
@@ -216,6 +253,22 @@ public final class BlockCache {
                     .apply(range)
                     .onComplete(content -> onLoaded(range, content), failure -> onFailed(range, failure)));
         }
+    }
+
+    private boolean mayStart(BlockRange range) {
+        if (!fits(range, 0)) {
+            return false;
+        }
+        if (fits(range, lentBytes.get())) {
+            return true;
+        }
+        awaitsLoans = true;
+        // A loan may have ended before the flag was set.
+        return fits(range, lentBytes.get());
+    }
+
+    private boolean fits(BlockRange range, long lent) {
+        return loadingBytes + lent == 0 || loadingBytes + lent + range.length() <= blockBudget * 3 / 4;
     }
 
     private void onLoaded(BlockRange range, byte[] content) {

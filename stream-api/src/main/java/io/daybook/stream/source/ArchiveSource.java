@@ -10,6 +10,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchivedEntries;
+import io.daybook.stream.archive.BlockCache;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -56,7 +57,13 @@ final class ArchiveSource implements SegmentSource {
         if (damage != null && damageStart <= first && first < damageEnd) {
             return loop.failed(damage);
         }
-        return call(() -> reader.read(first, countMax, bytesMax)).recoverWith(Exception.class, failure -> {
+        // The entries are copied on the reader's loop. Otherwise the copies for many readers would pile up in its
+        // queue.
+        BlockCache.Loan loan = archive.cache().newLoan();
+        Promise<LedgerEntries> read = call(() -> reader.borrow(first, loan))
+                .whenComplete((block, failure) -> loan.close())
+                .thenApply(block -> block.entries(first, countMax, bytesMax));
+        return read.recoverWith(Exception.class, failure -> {
             if (SegmentSources.isPermanent(failure)) {
                 damage = failure;
                 damageStart = first;
