@@ -4,11 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.Page;
+import io.daybook.proxy.service.PageQuery;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
@@ -17,14 +25,17 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.reader.ReaderConfig;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -151,19 +162,24 @@ class ArchiveReadTest extends ArchiveFixture {
         }
     }
 
-    @Test
-    void followersOfASlowStoreAdvanceAndLeaveMemoryToOthers() {
-        int blocks = 24;
+    /** Evicts a segment with one record per block, and leaves later processes a cache of two blocks. */
+    private void evictForABusyCache(int blocks) {
         create(CONFIG);
         segment(blocks, 600_000);
         segments(1);
         run(1);
         world.config = world.config.withArchive(world.config.archive().withMemory(DataSize.mebibytes(2)));
+    }
+
+    @Test
+    void followersOfASlowStoreAdvanceAndLeaveMemoryToOthers() {
+        int blocks = 24;
+        int readers = 8;
+        evictForABusyCache(blocks);
         Namespace proxy = world.process("proxy");
         Loop proxyLoop = world.sim.node("proxy").loop("followers");
-        // This memory suffices for eight readers.
-        SharedTails tails =
-                new SharedTails(proxy, proxyLoop, ProxyMemory.of(DataSize.mebibytes(48), proxyLoop.clock()));
+        DataSize memory = DataSize.bytes(3 * readers * ProxyMemory.READER_BYTES);
+        SharedTails tails = new SharedTails(proxy, proxyLoop, ProxyMemory.of(memory, proxyLoop.clock()));
         LogStream followed = world.await(proxy.open("s"));
         store.delay(Duration.ofSeconds(2));
 
@@ -174,22 +190,67 @@ class ArchiveReadTest extends ArchiveFixture {
                 .toList();
 
         long requests = store.requests();
-        world.sim.runFor(Duration.ofSeconds(40));
+        world.sim.runFor(Duration.ofSeconds(4));
+        assertThat(tails.memory().readers().waiting()).isZero();
+        world.sim.runFor(Duration.ofSeconds(36));
         assertThat(reads).filteredOn(read -> !read.isDone()).hasSizeGreaterThan(16);
         assertThat(tails.memory().readers().waiting()).isZero();
         assertThat(reads).allSatisfy(read -> assertThat(world.await(read)).hasSize(1));
-        // A follower abandons one download before it knows that its records are evicted.
+        // Besides its own block, a follower may prefetch or abandon one.
         assertThat(store.requests() - requests).isLessThanOrEqualTo(2L * reads.size());
     }
 
     @Test
-    void aProxysSearchNamesTheArchiveThatItWaitsFor() {
+    void aPageThatGetsItsTurnLateStillGetsItsRecords() {
+        int blocks = 24;
+        evictForABusyCache(blocks);
+        SimProxies proxies = new SimProxies(world, List.of("proxy"));
+        proxies.beReliable();
+        proxies.restart("proxy");
+        run(1);
+        StreamService service =
+                world.await(proxies.callOnce("proxy", (found, caller) -> CompletableFuture.completedFuture(found)));
+        world.await(readPage(service, 0));
+        store.delay(Duration.ofSeconds(7));
+        long requests = store.requests();
+
+        List<CompletableFuture<Boolean>> served = LongStream.range(1, blocks)
+                .mapToObj(offset -> readPage(service, offset).handle((page, failure) -> {
+                    if (failure != null) {
+                        assertThat(Futures.cause(failure)).isInstanceOf(StreamException.ReadStalled.class);
+                    }
+                    return failure == null;
+                }))
+                .toList();
+        run(1);
+
+        long pages = served.stream().filter(world::await).count();
+        assertThat(pages).isBetween(4L, served.size() - 1L);
+        assertThat(store.requests() - requests).isEqualTo(pages);
+    }
+
+    private static CompletableFuture<Page> readPage(StreamService service, long offset) {
+        Reservation memory = service.memory().responses().newReservation();
+        PageQuery query = new PageQuery(StartPosition.offset(offset), ReaderOptions.DEFAULT, 1, Duration.ZERO, 0);
+        return service.reads()
+                .read(
+                        Caller.unrestricted("reader"),
+                        StreamRef.named("s"),
+                        query,
+                        new ResponseMemory(memory, record -> 0))
+                .whenComplete((page, failure) -> memory.close());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aProxysSearchNamesTheArchiveThatItWaitsFor(int failedLookups) {
         evictBlocks();
-        SharedTails tails =
-                new SharedTails(world.process("proxy"), world.sim.node("proxy").loop("followers"));
+        Namespace proxy = world.process("proxy");
+        SharedTails tails = new SharedTails(proxy, world.sim.node("proxy").loop("followers"));
+        LogStream searched = failingToDescribe(world.await(proxy.open("s")), failedLookups);
         store.delay(Duration.ofSeconds(100));
 
-        CompletableFuture<StreamReader> search = tails.open("s", StartPosition.txid(45), ReaderOptions.DEFAULT);
+        CompletableFuture<StreamReader> search = tails.open(searched, StartPosition.txid(45), ReaderOptions.DEFAULT);
         world.sim.runFor(Duration.ofSeconds(2));
         assertThat(tails.memory().readers().used()).isZero();
         assertThatThrownBy(() -> world.await(search))
@@ -201,6 +262,17 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(world.await(tails.open("s", StartPosition.txid(85), ReaderOptions.DEFAULT))
                         .offset())
                 .isEqualTo(9);
+    }
+
+    private static LogStream failingToDescribe(LogStream stream, int times) {
+        AtomicInteger remaining = new AtomicInteger(times);
+        return (LogStream) Proxy.newProxyInstance(
+                LogStream.class.getClassLoader(),
+                new Class<?>[] {LogStream.class},
+                (proxy, method, arguments) -> method.getName().equals("describe") && remaining.getAndDecrement() > 0
+                        ? CompletableFuture.failedFuture(
+                                new StreamException.Unavailable(Outcome.NOT_APPLIED, "no metadata", null))
+                        : method.invoke(stream, arguments));
     }
 
     @Test

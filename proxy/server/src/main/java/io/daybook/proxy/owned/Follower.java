@@ -18,6 +18,7 @@ import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.record.SparseBatchBuilder;
 import java.time.Duration;
@@ -27,6 +28,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, which is a buffer
@@ -41,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * All other state is confined to the loop.
  */
 final class Follower implements StreamReader {
+    private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
+
     private static final long TAIL_OPEN_TIMEOUT_NANOS = 100_000_000;
     private static final long IDLE_TIMEOUT_NANOS = 1_000_000_000;
     private static final long PRIVATE_WAIT_NANOS = 1_000_000_000;
@@ -69,7 +74,10 @@ final class Follower implements StreamReader {
     // The records before this offset are known to be only in the archive.
     private long localOffset;
     private boolean describing;
+    private boolean described;
     private boolean hasArchiveTurn;
+    // Whether the private reader has returned records since it was opened.
+    private boolean productive;
 
     private TailShard.@Nullable FollowedStream joined;
     private Runnable stopPrefetching = () -> {};
@@ -334,7 +342,7 @@ final class Follower implements StreamReader {
             // Memory may have been reserved for records that the shared tail has evicted since.
             responseMemory.reservation().release();
         }
-        if (offset < localOffset && !hasArchiveTurn) {
+        if (lacksArchiveTurn()) {
             reserve(archiveTurn, 1, read, granted -> {
                 hasArchiveTurn = granted;
                 if (granted && closeReason == null) {
@@ -345,8 +353,14 @@ final class Follower implements StreamReader {
             });
             return;
         }
+        if (!described && isContended()) {
+            lookUpLocalOffset();
+        }
         reserve(readerMemory, ProxyMemory.READER_BYTES, read, granted -> {
-            if (granted && closeReason == null) {
+            if (granted && closeReason == null && lacksArchiveTurn()) {
+                readerMemory.release();
+                openReader(read);
+            } else if (granted && closeReason == null) {
                 Promise<StreamReader> opening = loop.adopt(stream.openReader(StartPosition.offset(offset), options));
                 Futures.whenDone(opening, loop, (opened, failure) -> onOpened(read, opened, failure));
             } else {
@@ -358,6 +372,7 @@ final class Follower implements StreamReader {
 
     private void onOpened(Read read, @Nullable StreamReader opened, @Nullable Throwable failure) {
         privateReader = opened;
+        productive = false;
         openedNanos = loop.clock().nanos();
         if (opened == null) {
             readerMemory.release();
@@ -391,6 +406,12 @@ final class Follower implements StreamReader {
             long end = reader.offset();
             if (empty) {
                 yieldIfEvicted();
+            } else if (!productive) {
+                productive = true;
+                if (hasArchiveTurn) {
+                    // The download must not use up the time slice, or each turn would deliver only a part of its block.
+                    openedNanos = loop.clock().nanos();
+                }
             }
             if (closeReason != null || (empty && remainingNanos(read) > 0)) {
                 serve(read, false);
@@ -414,15 +435,31 @@ final class Follower implements StreamReader {
             if (!hasArchiveTurn) {
                 closeReader();
             }
-        } else if (!describing) {
-            describing = true;
-            // After a failure, the next wait repeats the lookup.
-            Futures.whenDone(stream.describe(), loop, (info, failure) -> {
-                describing = false;
-                ArchiveStatus archive = info == null ? null : info.archive();
-                localOffset = archive == null ? 0 : archive.localOffset();
-            });
+        } else {
+            lookUpLocalOffset();
         }
+    }
+
+    /** After a failure, the next wait for the archive or for memory repeats the lookup. */
+    private void lookUpLocalOffset() {
+        if (describing) {
+            return;
+        }
+        describing = true;
+        Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
+            describing = false;
+            if (info == null) {
+                LOG.debug("stream={} cannot be described for a follower", stream.id(), failure);
+                return;
+            }
+            described = true;
+            ArchiveStatus archive = info.archive();
+            localOffset = archive == null ? 0 : archive.localOffset();
+        });
+    }
+
+    private boolean lacksArchiveTurn() {
+        return offset < localOffset && !hasArchiveTurn;
     }
 
     private void endArchiveTurn() {

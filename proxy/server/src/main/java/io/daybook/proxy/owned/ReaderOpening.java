@@ -11,12 +11,15 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times
@@ -26,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: an instance opens one reader, from any thread. Its state is confined to the loop.
  */
 public final class ReaderOpening {
+    private static final Logger LOG = LoggerFactory.getLogger(ReaderOpening.class);
+
     private static final Duration SLOW_SEARCH = Duration.ofMillis(500);
 
     /**
@@ -100,11 +105,19 @@ public final class ReaderOpening {
         });
     }
 
-    /** If the stream cannot be described, the search keeps its memory. */
+    /** The search keeps its memory until the stream can be described. */
     private void releaseIfEvicted(Promise<StreamReader> found) {
-        Futures.whenDone(stream.describe(), loop, (info, failure) -> {
-            ArchiveStatus archive = info == null ? null : info.archive();
-            if (!found.isDone() && archive != null && archive.evictedBytes() > 0) {
+        Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
+            if (found.isDone()) {
+                return;
+            }
+            if (info == null) {
+                LOG.debug("stream={} cannot be described during a search", stream.id(), failure);
+                timer = loop.schedule(SLOW_SEARCH.toNanos(), () -> releaseIfEvicted(found));
+                return;
+            }
+            ArchiveStatus archive = info.archive();
+            if (archive != null && archive.evictedBytes() > 0) {
                 released = true;
                 memory.release();
                 timer = loop.schedule(

@@ -37,6 +37,9 @@ final class PageReader {
     /** How long to wait for records that are known to exist. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
+    /** The least time for a download, so that a turn that arrives just before the timeout is not wasted. */
+    private static final Duration ARCHIVE_TURN_MIN = Duration.ofSeconds(10);
+
     private static final Duration ARCHIVE_WAIT_STEP = Duration.ofSeconds(1);
     private static final Duration MIN_OFFSET_TIMEOUT = Duration.ofSeconds(5);
 
@@ -56,7 +59,8 @@ final class PageReader {
     private final ReplayTurns turns;
     private final Loop loop;
     private final Cleanup cleanup;
-    private volatile boolean lacksArchiveTurn;
+    // The offset at which the read must start again with a turn, or -1.
+    private volatile long restartOffset = -1;
 
     PageReader(
             LogStream stream,
@@ -179,44 +183,50 @@ final class PageReader {
 
     /**
      * The offset of a position such as a cursor is unknown at first, so a read may find that it must start again with a
-     * turn.
+     * turn. It then starts at that offset, and does not repeat a search.
      */
     private CompletableFuture<Page> readPage(View view, int bytesMax) {
         Deadline deadline = Deadline.after(loop.clock(), READ_TIMEOUT);
-        if (query.from().kind() == StartPosition.Kind.OFFSET
-                && view.isEvicted(query.from().value())) {
-            return readInArchiveTurn(view, bytesMax, deadline);
+        StartPosition from = query.from();
+        boolean hasOffset = from.kind() == StartPosition.Kind.OFFSET || from.kind() == StartPosition.Kind.TOKEN;
+        if (hasOffset && view.isEvicted(from.value())) {
+            return readInArchiveTurn(view, from, bytesMax, deadline);
         }
-        lacksArchiveTurn = false;
-        return openAndRead(view, bytesMax, deadline)
-                .exceptionallyCompose(failure -> lacksArchiveTurn
-                        ? readInArchiveTurn(view, bytesMax, deadline)
+        restartOffset = -1;
+        return openAndRead(view, from, bytesMax, deadline)
+                .exceptionallyCompose(failure -> restartOffset >= 0
+                        ? readInArchiveTurn(view, StartPosition.offset(restartOffset), bytesMax, deadline)
                         : CompletableFuture.failedFuture(failure));
     }
 
-    private CompletableFuture<Page> readInArchiveTurn(View view, int bytesMax, Deadline deadline) {
+    private CompletableFuture<Page> readInArchiveTurn(View view, StartPosition from, int bytesMax, Deadline deadline) {
         return archiveTurn
                 .reserve(1, Duration.ofNanos(Math.max(0, deadline.remainingNanos(loop.clock()))), loop)
-                .thenCompose(granted -> granted
-                        ? openAndRead(view, bytesMax, deadline)
-                        : CompletableFuture.failedFuture(archiveStalled()));
+                .thenCompose(granted -> {
+                    if (!granted) {
+                        throw archiveStalled();
+                    }
+                    boolean late = deadline.remainingNanos(loop.clock()) < ARCHIVE_TURN_MIN.toNanos();
+                    return openAndRead(
+                            view, from, bytesMax, late ? Deadline.after(loop.clock(), ARCHIVE_TURN_MIN) : deadline);
+                });
     }
 
     private StreamException archiveStalled() {
         return new StreamException.ReadStalled(
-                "the records of stream %s are in the archive, which has not returned them in time; try again, check 'daybook archive status', or raise client.archive.memory for many readers"
+                "the records of stream %s are in the archive, which has not returned them in time; try again, check 'daybook archive status', or raise the settings memory and client.archive.memory for many readers"
                         .formatted(stream.name()),
                 null);
     }
 
-    private CompletableFuture<Page> openAndRead(View view, int bytesMax, Deadline archiveDeadline) {
+    private CompletableFuture<Page> openAndRead(View view, StartPosition from, int bytesMax, Deadline archiveDeadline) {
         return new ReaderOpening(
                         stream,
                         query.options(),
                         readerMemory,
                         () -> readerMemory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop),
                         loop)
-                .open(query.from(), () -> view.openReader(query.from(), query.options()))
+                .open(from, () -> view.openReader(from, query.options()))
                 .thenCompose(reader -> {
                     cleanup.add(reader);
                     return new PageBuilder(reader, view, archiveDeadline)
@@ -328,7 +338,7 @@ final class PageReader {
                     throw archiveStalled();
                 }
                 if (readerMemory.budget().waiting() > 0 && !archiveTurn.tryResize(1)) {
-                    lacksArchiveTurn = true;
+                    restartOffset = next;
                     throw archiveStalled();
                 }
                 return readEvicted(limit, bytes);
