@@ -52,6 +52,8 @@ final class DirectoryObjectStore implements ObjectStore {
     private static final int THREADS = 8;
     // The JDK copies heap buffers through a direct buffer of the same size, which it caches per thread.
     private static final int TRANSFER_BYTES = 128 * 1024;
+    // Syncing a whole object at once would delay the syncs of a journal on the same disk.
+    private static final int UNSYNCED_BYTES_MAX = 1 << 20;
     private static final int RENAME_ATTEMPTS = 100;
     private static final Duration STALE_AGE = Duration.ofDays(1);
     private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
@@ -190,9 +192,17 @@ final class DirectoryObjectStore implements ObjectStore {
                 FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             // The new file tells the time of the file server, whose clock may differ from ours.
             deleteStaleFiles(Files.getLastModifiedTime(temporary).toInstant());
+            int unsynced = 0;
             for (byte[] part : parts) {
                 for (int done = 0; done < part.length; ) {
-                    done += channel.write(ByteBuffer.wrap(part, done, Math.min(TRANSFER_BYTES, part.length - done)));
+                    if (unsynced >= UNSYNCED_BYTES_MAX) {
+                        channel.force(false);
+                        unsynced = 0;
+                    }
+                    int count =
+                            channel.write(ByteBuffer.wrap(part, done, Math.min(TRANSFER_BYTES, part.length - done)));
+                    done += count;
+                    unsynced += count;
                     proceed(request);
                 }
             }
