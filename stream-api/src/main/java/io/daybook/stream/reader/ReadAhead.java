@@ -360,8 +360,10 @@ final class ReadAhead {
                 && (taken < records.size() || decodeNext())) {
             ReadRecord next = records.get(taken++);
             out.add(next);
-            size += next.content().contentBytes();
-            pageBytes += ClientMemory.heapBytes(next.content());
+            long contentBytes = next.content().contentBytes();
+            size += contentBytes;
+            pageBytes += ClientMemory.heapBytes(
+                    contentBytes, next.content().headers().size());
             offset = next.offset() + 1;
         }
         if (taken == records.size()) {
