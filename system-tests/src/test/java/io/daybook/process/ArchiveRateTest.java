@@ -19,9 +19,9 @@ import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.Janitor;
-import io.daybook.proxy.service.Page;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.ArchiveStatus;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
@@ -92,13 +92,14 @@ class ArchiveRateTest extends JanitorBenchmark {
                     "round %d: bookies %.2f s, directory %.2f s (ratio %.2f); with 50 ms, parallel %.2f s, serial %.2f s (ratio %.2f)%n",
                     round, local, evicted, local / evicted, parallel, serial, serial / parallel);
         }
-        long own = heapOfReaders("local");
-        long all = heapOfReaders("evicted");
-        long budget = ArchiveConfig.DEFAULT.memoryBytes();
-        System.out.printf(
-                "%d readers: %d MiB on bookies, %d MiB in the archive; difference / budget %.2f%n",
-                READERS, own >> 20, all >> 20, (all - own) / (double) budget);
-        assertThat(all - own).isLessThan(budget * 11 / 10);
+        for (int round = 0; round < ROUNDS; round++) {
+            double parallel = replayBatches(false);
+            double serial = replayBatches(true);
+            System.out.printf(
+                    "round %d: undecoded with 50 ms, parallel %.2f s, serial %.2f s (ratio %.2f)%n",
+                    round, parallel, serial, serial / parallel);
+        }
+        measureMemory();
         measureOpening();
     }
 
@@ -168,16 +169,33 @@ class ArchiveRateTest extends JanitorBenchmark {
         }
     }
 
-    /**
-     * Returns the heap of readers at different offsets, without the batches that are charged to the client's own
-     * budget.
-     */
-    private long heapOfReaders(String name) {
+    /** Reads the batches without decoding their records, as a proxy does for Kafka clients. */
+    private double replayBatches(boolean serial) {
+        ArchiveConfig distant =
+                ArchiveConfig.DEFAULT.withStores((location, file) -> new DistantStore(location, serial));
+        try (Daybook client = connect(NamespaceConfig.DEFAULT.withArchive(distant))) {
+            long start = System.nanoTime();
+            try (StreamReader reader = client.namespace()
+                    .openReader("evicted", StartPosition.head(), ReaderOptions.DEFAULT.withStored(true))
+                    .join()) {
+                while (reader.offset() < RECORDS) {
+                    assertThat(reader.next(Integer.MAX_VALUE, 1 << 20, Duration.ofMinutes(2))
+                                    .join()
+                                    .batches())
+                            .isNotEmpty();
+                }
+            }
+            return (System.nanoTime() - start) / 1e9;
+        }
+    }
+
+    /** Measures the heap of readers at different offsets, and that of the archive's cache, which outlives them. */
+    private void measureMemory() {
         try (Daybook client = Daybook.connect(metadata)) {
             long before = liveHeap();
             List<CompletableFuture<StreamReader>> readers = IntStream.range(0, READERS)
-                    .mapToObj(index ->
-                            client.namespace().openReader(name, StartPosition.offset((long) index * RECORDS / READERS)))
+                    .mapToObj(index -> client.namespace()
+                            .openReader("evicted", StartPosition.offset((long) index * RECORDS / READERS)))
                     .toList();
             for (int read = 0; read < 3; read++) {
                 readers.stream()
@@ -185,15 +203,18 @@ class ArchiveRateTest extends JanitorBenchmark {
                         .toList()
                         .forEach(records -> assertThat(records.join()).isNotEmpty());
             }
-            long used = liveHeap() - before;
-            System.out.printf(
-                    "%s: heap %d MiB, charged to the client %d of %d MiB%n",
-                    name,
-                    used >> 20,
-                    client.namespace().memory().usedBytes() >> 20,
-                    client.namespace().memory().bytesMax() >> 20);
+            long total = liveHeap() - before;
             readers.forEach(reader -> reader.join().close());
-            return used;
+            Awaitility.await().until(() -> client.namespace().memory().usedBytes() == 0);
+            long cache = liveHeap() - before;
+
+            long cacheBudget = ArchiveConfig.DEFAULT.memoryBytes();
+            long budgets = cacheBudget + client.namespace().memory().bytesMax();
+            System.out.printf(
+                    "%d readers: heap %d MiB (%.2f of both budgets), of which the cache %d MiB (%.2f of its budget)%n",
+                    READERS, total >> 20, total / (double) budgets, cache >> 20, cache / (double) cacheBudget);
+            assertThat(total).isLessThan(budgets * 11 / 10);
+            assertThat(cache).isLessThan(cacheBudget * 11 / 10);
         }
     }
 
