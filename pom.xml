@@ -132,8 +132,8 @@
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
     <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/internals/testing.md -->
-    <tests.suites>cli|process|interop|kafka|deploy|soak|benchmark</tests.suites>
-    <tests.excluded>cli,process,interop,kafka,deploy,soak,benchmark</tests.excluded>
+    <tests.suites>extended|cli|process|interop|kafka|deploy|soak|benchmark</tests.suites>
+    <tests.excluded>extended,cli,process,interop,kafka,deploy,soak,benchmark</tests.excluded>
     <groups />
     <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
     <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
@@ -1057,7 +1057,7 @@
                   <name>groups.withoutLong</name>
                   <value>${groups}</value>
                   <regex>\blong\b</regex>
-                  <replacement>(cli|process|kafka|soak|benchmark)</replacement>
+                  <replacement>(extended|cli|process|kafka|soak|benchmark)</replacement>
                   <failIfNoMatch>false</failIfNoMatch>
                 </configuration>
               </execution>

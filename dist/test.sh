@@ -1,7 +1,7 @@
 # Sourced by build.sh. Implements `./daybook test`, which docs/internals/testing.md describes.
 # shellcheck shell=sh disable=SC2154
 
-all_suites="default cli process interop kafka deploy soak benchmark"
+all_suites="default extended cli process interop kafka deploy soak benchmark"
 fork_errors='The forked VM terminated|There was an error in the forked process|There was a timeout in the fork'
 fork_errors="$fork_errors|Error occurred in starting fork|Error while executing forked tests"
 
@@ -11,7 +11,8 @@ Usage: daybook test [--suite NAME]... [--all] [--duration TIME] [--seed N] [CLAS
 Builds the code and runs tests. Without arguments, runs the static checks and the default tests.
 
   --suite NAME      Run this suite instead. May be repeated.
-                      default    unit tests, contract tests and simulations
+                      default    unit tests, contract tests and scripted simulations
+                      extended   searches with fixed seeds, planted bugs, fuzzing and tests at scale
                       cli        commands against a cluster, the launcher and this script
                       process    servers as processes, kills, ensembles and real timeouts
                       interop    BookKeeper, earlier releases, browsers, shells, HTTP and gRPC tools

@@ -1,4 +1,4 @@
-# Runs the default tests and the functional suite that the commit selects.
+# Runs the default and extended tests, and the functional suite that the commit selects.
 name: Change
 
 on:

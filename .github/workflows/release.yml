@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [default, cli, process, interop, kafka, deploy]
+        suite: [default, extended, cli, process, interop, kafka, deploy]
     uses: ./.github/workflows/test.yml
     with:
       arguments: --suite ${{ matrix.suite }}

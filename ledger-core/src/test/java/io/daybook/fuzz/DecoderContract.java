@@ -14,7 +14,7 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Checks that every decoder of a module either accepts an input or throws its documented exception, in bounded memory.
  *
- * <p>{@code -Dfuzz.inputs} and {@code -Dfuzz.seed} set the number of inputs and the seed of the default run, and {@code
+ * <p>{@code -Dfuzz.inputs} and {@code -Dfuzz.seed} set the number of inputs and the seed of the extended suite, and {@code
  * -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
  */
 public abstract class DecoderContract {
@@ -29,6 +29,7 @@ public abstract class DecoderContract {
     }
 
     @TestFactory
+    @Tag("extended")
     Stream<DynamicTest> acceptsOrRejectsSeededMutations() {
         return chosen().map(target -> dynamicTest(target.name(), () -> Fuzzer.run(target, SEED, INPUTS)));
     }

@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,7 @@ final class CorpusTest {
     }
 
     @ParameterizedTest
+    @Tag("extended")
     @MethodSource("io.daybook.sim.Corpus#read")
     void passesWithoutPlantedBugAndFailsWithIt(Corpus.Entry entry) {
         assertThat(entry.runWithoutBug().failure())
@@ -61,6 +63,7 @@ final class CorpusTest {
 
     /** The shrunk run must keep at most a fifth of the decisions, and still fail. */
     @Test
+    @Tag("extended")
     void shrinksFailingRunToRelevantDecisions() {
         Scenario planted = SimRunner.scenario("takeover!FENCE_IN_MEMORY");
         long seed = 1;

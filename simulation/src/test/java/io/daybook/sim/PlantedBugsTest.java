@@ -43,6 +43,7 @@ final class PlantedBugsTest {
     }
 
     @ParameterizedTest
+    @Tag("extended")
     @FieldSource("io.daybook.sim.DedicatedCheck#ALL")
     void eachDedicatedTestFailsOnlyWithItsBug(DedicatedCheck test) throws ClassNotFoundException {
         assertThat(test.run(getClass().getClassLoader()))

@@ -30,6 +30,7 @@ final class TestScriptTest {
 
             class SampleTest {
                 @Test void passes() {}
+                @Test @Tag("extended") void takesLong() {}
                 @Test @Tag("process") void fails() { Assertions.fail(); }
                 @Test @Tag("interop") void lacksATool() { Assumptions.abort("hammer is not installed"); }
                 @Test @Tag("kafka") void crashes() { Runtime.getRuntime().halt(1); }
@@ -99,6 +100,7 @@ final class TestScriptTest {
                 .containsPattern("(?s)with --duration 120s --seed (\\d{16}).*Soak: 120 s from \\1")
                 .containsSubsequence(
                         "default    passed",
+                        "extended   passed",
                         "cli        FAILED",
                         "process    FAILED",
                         "interop    passed",

@@ -37,6 +37,7 @@ final class WorkflowsTest {
         assertThat(suites.find()).isTrue();
         assertThat(ROOT.resolve(".github/workflows/release.yml"))
                 .content()
-                .contains("suite: [default, %s]".formatted(suites.group(1).replace(" ", ", ")));
+                .contains("suite: [default, extended, %s]"
+                        .formatted(suites.group(1).replace(" ", ", ")));
     }
 }

@@ -24,10 +24,14 @@ import java.util.stream.Stream;
 
 /** Finds violations of the rules for tests in compiled test classes. Each method returns one message per violation. */
 final class SuiteRules {
+    /** The tag of tests that are too slow for the default run, but follow its rules. */
+    private static final String EXTENDED = "extended";
+
     /**
      * The tags that move a test from the default run to a suite. {@code tests.excluded} in the parent POM lists the same tags.
      */
-    static final Set<String> TAGS = Set.of("cli", "process", "interop", "kafka", "deploy", "soak", "benchmark");
+    static final Set<String> TAGS =
+            Set.of(EXTENDED, "cli", "process", "interop", "kafka", "deploy", "soak", "benchmark");
 
     private static final Set<String> TEST_ANNOTATIONS = Set.of(
             "org.junit.jupiter.api.Test",
@@ -181,7 +185,7 @@ final class SuiteRules {
         return found;
     }
 
-    /** Finds clocks, unseeded random numbers and external tools in the test code that the default run reaches. */
+    /** Finds clocks, unseeded random numbers and external tools in the code of default and extended tests. */
     Set<String> machineDependenciesOfTheDefaultRun() {
         Deque<JavaCodeUnit> pending = new ArrayDeque<>();
         classes.stream().filter(type -> !isAbstract(type)).forEach(type -> pending.addAll(defaultEntryPoints(type)));
@@ -205,18 +209,17 @@ final class SuiteRules {
         return found;
     }
 
-    /** Returns the untagged tests of a class and, if there are any, its initializers and lifecycle methods. */
+    /** Returns the default and extended tests of a class and, if there are any, its initializers and lifecycle methods. */
     private static List<JavaCodeUnit> defaultEntryPoints(JavaClass type) {
-        if (inheritedTags(type).findAny().isPresent()
-                || tests(type).allMatch(test -> tags(test).findAny().isPresent())) {
+        if (!inheritedTags(type).allMatch(EXTENDED::equals)
+                || tests(type).noneMatch(test -> tags(test).allMatch(EXTENDED::equals))) {
             return List.of();
         }
         return type.getAllMembers().stream()
                 .filter(JavaCodeUnit.class::isInstance)
                 .map(JavaCodeUnit.class::cast)
                 .filter(unit -> !unit.isMethod()
-                        || !unit.getAnnotations().isEmpty()
-                                && tags(unit).findAny().isEmpty())
+                        || (!unit.getAnnotations().isEmpty() && tags(unit).allMatch(EXTENDED::equals)))
                 .toList();
     }
 

@@ -61,6 +61,7 @@ final class SuiteRulesTest {
         }
 
         @Test
+        @Tag("extended")
         void readsTheClockInAHelper() {
             Runnable helper = () -> assertThat(now()).isPositive();
             helper.run();

@@ -56,6 +56,7 @@ class JournalCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void losesNothingAcknowledgedWhereverThePowerFails() {
         CrashOutcome[] outcomes = CrashOutcome.values();
         for (int step = 1; step <= STEPS; step++) {

@@ -81,6 +81,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("extended")
     void toleratesOrReportsSampledBitFlips() {
         // A step of 31 bits hits each bit position and each field.
         flipEveryBit(31);
@@ -93,6 +94,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("extended")
     void damageOfManyKindsIsHarmlessOrReported() {
         JournalNode bookie = idleJournalWithGroups(7);
         JournalImage whole = JournalImage.of(bookie);
@@ -125,6 +127,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("extended")
     void replaysPrefixWhenTailIsTornAtAnyByte() {
         JournalNode bookie = journalWithGroups(5);
         JournalImage whole = JournalImage.of(bookie);

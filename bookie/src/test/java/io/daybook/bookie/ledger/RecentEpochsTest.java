@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RecentEpochsTest {
@@ -81,6 +82,7 @@ class RecentEpochsTest {
     }
 
     @Test
+    @Tag("extended")
     void shortensItsPeriodWhenItForgetsABookie() {
         register(0);
         world.runFor(MINUTE);

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a bookie without a configured id finds or generates its id. */
@@ -49,6 +50,7 @@ final class IdentityLookupTest {
     }
 
     @Test
+    @Tag("extended")
     void usesOnlyOneIdDespiteCrashDuringFirstStart() {
         int steps = 0;
         for (CrashOutcome outcome : CrashOutcome.values()) {
@@ -75,6 +77,7 @@ final class IdentityLookupTest {
     }
 
     @Test
+    @Tag("extended")
     void assignsDistinctIdsToConcurrentStartsDespiteLostResponses() {
         for (long seed = 0; seed < 40; seed++) {
             world = new SimWorld(seed, SimMode.UNIFORM, SimFaults.none());

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.PriorityQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CopyThrottleTest {
@@ -22,6 +23,7 @@ class CopyThrottleTest {
     private int mostInFlight;
 
     @Test
+    @Tag("extended")
     void windowGrowsWhileCopiesDoNotQueue() {
         copyFor(DataSize.gibibytes(1), 1_000, Duration.ofSeconds(5));
 

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -152,6 +153,7 @@ final class RebalancePlanTest {
     }
 
     @Test
+    @Tag("extended")
     void sharesTheListsOfMovesAmongManyLedgers() {
         bookies("", "", "", "");
         add(1, 1, 2, 3);
@@ -166,6 +168,7 @@ final class RebalancePlanTest {
     }
 
     @Test
+    @Tag("extended")
     void plansValidMovesAndThenNothingForRandomClusters() {
         for (int seed = 0; seed < 300; seed++) {
             drawCluster(new Random(seed));

@@ -496,6 +496,7 @@ final class BookieLossTest {
     }
 
     @Test
+    @org.junit.jupiter.api.Tag("extended")
     void journalDamageIsRememberedAfterACrashAtAnyStep() {
         ledger(1, SELF);
         start();

@@ -101,6 +101,7 @@ final class BulkCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void survivesCrashesAtSampledSteps() {
         assertThat(crashWhileWriting(7, step -> step)).isGreaterThan(30);
     }
@@ -113,6 +114,7 @@ final class BulkCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void survivesSecondCrashAtSampledStepsOfRecovery() {
         assertThat(crashTwice(67, 23)).isGreaterThan(10);
     }
@@ -291,6 +293,7 @@ final class BulkCrashTest {
     // ---- damage
 
     @Test
+    @Tag("extended")
     void neverServesSampledFlippedBitsOrReportsThemAsAbsence() {
         flipBits(997, 101);
     }

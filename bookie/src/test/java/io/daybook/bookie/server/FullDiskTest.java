@@ -87,6 +87,7 @@ final class FullDiskTest {
      *     first
      */
     @ParameterizedTest
+    @org.junit.jupiter.api.Tag("extended")
     @ValueSource(
             ints = {
                 0,

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class CompactionTest {
@@ -220,6 +221,7 @@ final class CompactionTest {
     }
 
     @Test
+    @Tag("extended")
     void survivesACrashAtEveryStep() {
         int crashes = 0;
         TreeSet<Integer> left = new TreeSet<>();

@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fails one of several entry log disks. The store must continue, and lose only the data that was on that disk. */
@@ -84,6 +85,7 @@ final class DiskFailureTest {
     }
 
     @Test
+    @Tag("extended")
     void losesNoCachedEntryWhenDiskFailsAtAnyFlushStep() {
         boolean ended = false;
         int failures = 0;

@@ -95,6 +95,7 @@ final class StoreCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void survivesACrashAtEveryStepOfAFlush() {
         int crashes = 0;
         for (CrashOutcome outcome : CrashOutcome.values()) {
@@ -118,6 +119,7 @@ final class StoreCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void survivesACrashAtEveryStepOfAReplay() {
         boolean ended = false;
         for (int step = 0; !ended; step++) {
@@ -168,6 +170,7 @@ final class StoreCrashTest {
     }
 
     @Test
+    @Tag("extended")
     void noFlippedBitIsServedOrReportedAsAbsence() {
         flipBits(at -> at + 8 + at * 5 % 89);
     }

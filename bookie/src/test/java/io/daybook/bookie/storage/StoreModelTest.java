@@ -14,6 +14,7 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 
 /** Runs random sequences of puts, reads, flushes, crashes and deletions, and compares the store with a map. */
 final class StoreModelTest {
@@ -62,6 +63,7 @@ final class StoreModelTest {
     }
 
     @Property(tries = 150)
+    @Tag("extended")
     void agreesWithAMap(@ForAll("steps") List<Step> steps, @ForAll long seed) {
         StoreFixture fixture = new StoreFixture(
                         new SimWorld(seed), StoreFixture.config(DataSize.kibibytes(192), DataSize.kibibytes(80)))

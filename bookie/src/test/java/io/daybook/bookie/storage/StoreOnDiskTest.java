@@ -35,6 +35,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -233,6 +234,7 @@ final class StoreOnDiskTest {
 
     /** Simulates a replaced disk: many listed files are missing, and some are empty. */
     @Test
+    @Tag("extended")
     void thousandsOfUnreadableFilesDoNotBlockCompaction() throws Exception {
         int files = 2000;
         writeFiles(files);
@@ -256,6 +258,7 @@ final class StoreOnDiskTest {
     }
 
     @Test
+    @Tag("extended")
     void deletesThousandsOfFilesOnFullDiskDespiteOneUnopenableFile() throws Exception {
         AtomicBoolean full = new AtomicBoolean();
         writeFiles(2000);

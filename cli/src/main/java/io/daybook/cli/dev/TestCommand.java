@@ -26,7 +26,8 @@ public final class TestCommand implements Callable<Integer> {
     @Option(
             names = "--suite",
             paramLabel = "NAME",
-            description = "the suite to run: default, cli, process, interop, kafka, deploy, soak or benchmark")
+            description =
+                    "the suite to run: default, extended, cli, process, interop, kafka, deploy, soak or benchmark")
     List<String> suites = new ArrayList<>();
 
     @Option(names = "--all", description = "run every suite, even if an earlier one fails")

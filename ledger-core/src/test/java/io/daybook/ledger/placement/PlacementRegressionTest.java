@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -140,6 +141,7 @@ final class PlacementRegressionTest {
     }
 
     @Test
+    @Tag("extended")
     void rg21BoundsTheSearchInLargeCluster() {
         TreeMap<BookieId, Labels> labels = new TreeMap<>();
         List<BookieId> bookies = new ArrayList<>();

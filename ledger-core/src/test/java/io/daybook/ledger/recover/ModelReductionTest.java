@@ -35,6 +35,7 @@ final class ModelReductionTest {
     private static final ModelShape CHANGING = new ModelShape(TWO, 3, 1, false, false, 1, 1, 1, true, 0);
 
     @Test
+    @Tag("extended")
     void reductionsPreserveThePossibleOutcomes() {
         Set<String> outcomes = outcomes(crashedWriter(TWO, 1, 0), NONE);
 

@@ -29,6 +29,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -146,6 +147,7 @@ final class RecoveryRegressionTest {
 
     /** RG-14. Planted bugs: the writer or a recovery closes the ledger regardless of its current metadata (R9, R6). */
     @Test
+    @Tag("extended")
     void rg14TwoConcurrentClosesNeverOverwriteEachOther() {
         RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
                 .passesWith("")

@@ -26,6 +26,7 @@ final class StateSearchTest {
     private static final ModelShape CRASHED_WRITER = crashedWriter(THREE, 1, 0);
 
     @Test
+    @Tag("extended")
     void holdsInvariantsWithOneEntryAndEnsembleChange() {
         assertThat(search(CHANGE)).isNull();
     }

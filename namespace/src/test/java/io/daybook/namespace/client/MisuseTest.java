@@ -83,6 +83,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /**
@@ -359,6 +360,7 @@ class MisuseTest {
     // ---- the calls
 
     @TestFactory
+    @Tag("extended")
     Stream<DynamicTest> everyPublicMethodMayBeMisused() {
         return HANDLES.keySet().stream()
                 .flatMap(type -> Stream.of(type.getDeclaredMethods())

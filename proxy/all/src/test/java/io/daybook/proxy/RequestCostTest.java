@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -49,6 +50,7 @@ class RequestCostTest {
     }
 
     @ParameterizedTest
+    @Tag("extended")
     @ValueSource(ints = {1, 100})
     void costsTheSameAtAnySize(int size) throws Exception {
         ProxyCalls.forCommand(ProxyLinks.PLAIN).drain(janitor, false).join();

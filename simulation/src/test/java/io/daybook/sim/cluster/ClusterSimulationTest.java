@@ -6,6 +6,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ class ClusterSimulationTest {
     private static final int RUNS = 10;
 
     @Test
+    @Tag("extended")
     void noInvariantBreaks() {
         assertPasses(FIRST_SEED, RUNS);
     }
@@ -36,6 +38,7 @@ class ClusterSimulationTest {
     }
 
     @Test
+    @Tag("extended")
     void runsDeterministically() {
         ClusterScenario scenario = new ClusterScenario();
         Options options = new Options(0, false);

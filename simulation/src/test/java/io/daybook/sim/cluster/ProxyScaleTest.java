@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,6 +50,7 @@ class ProxyScaleTest {
     }
 
     @Test
+    @Tag("extended")
     void idleStreamsShareTheRenewalOfTheirLeases() {
         start();
         write("few-", 5);
@@ -235,6 +237,7 @@ class ProxyScaleTest {
     }
 
     @Test
+    @Tag("extended")
     void mergesTheLedgersOfARarelyWrittenStream() {
         start();
         write("s", 1);
@@ -253,6 +256,7 @@ class ProxyScaleTest {
     }
 
     @Test
+    @Tag("extended")
     void returnsToItsLevelAfterChurn() {
         start();
         churn("first-");

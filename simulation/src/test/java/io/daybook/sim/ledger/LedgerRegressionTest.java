@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -148,6 +149,7 @@ final class LedgerRegressionTest {
      * replaced bookie (R46 step 6). The scenario checks I5 and I7 throughout each run.
      */
     @Test
+    @Tag("extended")
     void rg09KeepsMetadataConsistentWithWrittenBookies() {
         RegressionCheck.<String>of(LedgerRegressionTest::runManySeeds)
                 .passesWith("takeover")

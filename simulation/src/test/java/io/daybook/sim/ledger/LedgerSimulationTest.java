@@ -11,6 +11,7 @@ import io.daybook.sim.SimRunner.Summary;
 import io.daybook.sim.WithoutLeakDetection;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -22,11 +23,13 @@ final class LedgerSimulationTest {
     private static final int THREADS = 2;
 
     @Test
+    @Tag("extended")
     void noInvariantBreaks() {
         assertPasses(new LedgerScenario(), FIRST_SEED, 500);
     }
 
     @Test
+    @Tag("extended")
     void noInvariantBreaksInSchedulesOnDisks() {
         assertPasses(new StorageScenario(), FIRST_SEED, 25);
     }

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how soon, and in which order, repair workers process the marks of under-replicated ledgers. */
@@ -111,6 +112,7 @@ final class RepairMarkDiscoveryTest {
     }
 
     @Test
+    @Tag("extended")
     void repairsLedgersWithFewestCopiesFirstInLargeBacklog() {
         RepairTestCluster cluster = new RepairTestCluster(6);
         List<LedgerId> urgent = new ArrayList<>();

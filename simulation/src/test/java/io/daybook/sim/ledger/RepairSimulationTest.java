@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.sim.WithoutLeakDetection;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -19,6 +20,7 @@ final class RepairSimulationTest {
     private static final int THREADS = 2;
 
     @Test
+    @Tag("extended")
     void noInvariantBreaksWhileBookiesGetLost() {
         assertPasses(FIRST_SEED, RUNS);
     }

@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,7 @@ class CompactionSimulationTest {
     private static final int RUNS = NumberProperty.asInt("compaction.runs", 40);
 
     @Test
+    @Tag("extended")
     void keepsAllInvariants() {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
                 .run(new CompactionScenario(), 1, RUNS, new Options(0, false));

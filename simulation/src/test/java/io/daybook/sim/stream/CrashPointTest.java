@@ -43,11 +43,13 @@ class CrashPointTest {
     private int ledgerFailureIndex = -1;
 
     @Test
+    @Tag("extended")
     void survivesWriterCrashAtAnyPoint() {
         crashAtEveryWrite(1);
     }
 
     @Test
+    @Tag("extended")
     void survivesWriterCrashDuringRepair() {
         ledgerFailureIndex = 25;
         crashAtEveryWrite(1);

@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs failing proxies under random schedules. {@code ./daybook simulate --scenario failover --seed S} replays one. */
@@ -15,6 +16,7 @@ class FailoverSimulationTest {
     private static final int RUNS = NumberProperty.asInt("failover.runs", 30);
 
     @Test
+    @Tag("extended")
     void noInvariantBreaks() {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
                 .run(new FailoverScenario(), FIRST_SEED, RUNS, new Options(0, false));

@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs group streams under random schedules. {@code ./daybook simulate --scenario groups --seed S} replays one. */
@@ -14,6 +15,7 @@ class GroupSimulationTest {
     private static final int RUNS = NumberProperty.asInt("group.runs", 40);
 
     @Test
+    @Tag("extended")
     void keepsAllInvariants() {
         assertInvariantsHold(1, RUNS);
     }

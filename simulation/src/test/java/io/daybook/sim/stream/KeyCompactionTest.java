@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compaction passes of a janitor, as the writers and readers of a direct client see them. */
@@ -288,6 +289,7 @@ class KeyCompactionTest extends KeyedStreamFixture {
     }
 
     @Test
+    @Tag("extended")
     void finishesAPassOverMoreSegmentsThanTheGarbageListTakes() {
         // No run may have more than a quarter of this size, so each segment is its own run.
         create(COMPACTED.withRetention(Retention.FOREVER.withUnread(DataSize.bytes(4))));
@@ -301,6 +303,7 @@ class KeyCompactionTest extends KeyedStreamFixture {
     }
 
     @Test
+    @Tag("extended")
     void leavesFewSegmentsOfAThousandWriters() {
         create(COMPACTED);
         for (int i = 0; i < 1000; i++) {

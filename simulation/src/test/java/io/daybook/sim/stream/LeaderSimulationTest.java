@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs replicated state machines under random schedules. {@code ./daybook simulate --scenario leaders --seed S} replays one. */
@@ -15,6 +16,7 @@ class LeaderSimulationTest {
     private static final int RUNS = NumberProperty.asInt("leaders.runs", 60);
 
     @Test
+    @Tag("extended")
     void noInvariantBreaks() {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
                 .run(new LeaderScenario(), FIRST_SEED, RUNS, new Options(0, false));

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,6 +90,7 @@ class PositionsTest {
     }
 
     @Test
+    @Tag("extended")
     void searchesAThousandSegmentsWithFewReads() {
         int perSegment = 20;
         world.await(namespace.create("s", SMALL_SEGMENTS.withTxidMode(TxidMode.APPLICATION)));

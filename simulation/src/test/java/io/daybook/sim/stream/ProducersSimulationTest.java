@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs producers that number their records under random schedules. */
@@ -15,6 +16,7 @@ class ProducersSimulationTest {
     private static final int RUNS = NumberProperty.asInt("producers.runs", 30);
 
     @Test
+    @Tag("extended")
     void keepsAllInvariants() {
         assertInvariantsHold(1, RUNS);
     }

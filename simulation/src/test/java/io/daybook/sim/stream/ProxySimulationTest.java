@@ -7,6 +7,7 @@ import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
 import io.daybook.suite.NumberProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs proxies under random schedules. {@code ./daybook simulate --layer proxy --seed S} replays one schedule. */
@@ -15,6 +16,7 @@ class ProxySimulationTest {
     private static final int RUNS = NumberProperty.asInt("proxy.runs", 150);
 
     @Test
+    @Tag("extended")
     void noInvariantBreaks() {
         assertInvariantsHold(FIRST_SEED, RUNS);
     }

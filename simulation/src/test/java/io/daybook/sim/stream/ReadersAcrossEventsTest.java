@@ -60,6 +60,7 @@ class ReadersAcrossEventsTest {
     }
 
     @Test
+    @Tag("extended")
     void reachesTailAfterEveryPairOfEvents() {
         playPairs(1);
     }

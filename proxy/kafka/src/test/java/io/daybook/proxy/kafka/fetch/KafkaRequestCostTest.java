@@ -2,10 +2,13 @@ package io.daybook.proxy.kafka.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.RequestCosts;
 import io.daybook.namespace.RequestCosts.Request;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.util.List;
@@ -27,6 +30,7 @@ import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,9 +38,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KafkaRequestCostTest {
 
     @ParameterizedTest
+    @Tag("extended")
     @ValueSource(ints = {1, 100})
     void costsTheSameAtAnySize(int size) throws Exception {
         try (KafkaProxies proxies = new KafkaProxies()) {
+            // The first proxy runs the janitor, whose work grows with every sample. It serves no request, and is not
+            // counted.
+            Awaiting.real(
+                    new ProxyCalls().drain(proxies.start(ProxyConfig.DEFAULT).url(), false));
             ProxyProcess proxy = proxies.start(KafkaProxies.CONFIG);
             RequestCosts costs = new RequestCosts(() -> proxy.metrics().series().stream()
                     .filter(series -> series.name().equals(RequestCosts.METRIC))
