@@ -85,7 +85,7 @@ public final class ArchivedEntries {
     /** Returns the block with the entry {@code first}, and charges it to {@code loan}. */
     public Promise<Block> borrow(long first, BlockCache.Loan loan) {
         return blockOf(first).thenApply(block -> {
-            loan.add(block.content.length);
+            loan.lend(block.content);
             return block;
         });
     }

@@ -11,14 +11,19 @@ import io.daybook.stream.metadata.proto.ArchiveIndex;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Downloads and caches the indexes and blocks of copies within one memory budget. Downloads belong to the cache, so
@@ -32,6 +37,8 @@ import java.util.function.IntPredicate;
  * <p>Thread safety: confined to the archive's loop, except for loans.
  */
 public final class BlockCache {
+    private static final Logger LOG = LoggerFactory.getLogger(BlockCache.class);
+
     private static final long RANGE_BYTES_MAX = 8 << 20;
     private static final int PARALLEL_RANGES = 4;
     private static final int INDEX_BUDGET_DIVISOR = 8;
@@ -69,6 +76,8 @@ public final class BlockCache {
     private long loadingBytes;
     private long prefetchedBytes;
     private long usedBytes;
+    // The number of open loans of each block. Guarded by itself.
+    private final IdentityHashMap<byte[], Integer> loans = new IdentityHashMap<>();
     private final AtomicLong lentBytes = new AtomicLong();
     private volatile boolean awaitsLoans;
 
@@ -87,38 +96,52 @@ public final class BlockCache {
         this.misses = metrics.counter("daybook.archive.cache.reads", "outcome", "miss");
     }
 
-    /** Returns the memory of the cached objects and of the downloads in flight. */
+    /** Returns the memory of the cached objects and of the downloads in flight, without loans. */
     public long bytes() {
         return indexBytes + loadingBytes + prefetchedBytes + usedBytes;
     }
 
     /**
-     * The blocks that are on their way to one reader. They count as downloads, so that the cache cannot run ahead of a
-     * busy loop. Thread-safe.
+     * A block that is on its way to a reader. It counts as a download, so that the cache cannot run ahead of a busy
+     * loop. A block counts once, however many readers it goes to. Thread-safe.
      */
     public final class Loan implements AutoCloseable {
-        private long bytes;
+        private byte @Nullable [] block;
         private boolean closed;
 
         private Loan() {}
 
-        synchronized void add(int length) {
-            if (!closed) {
-                bytes += length;
-                lentBytes.addAndGet(length);
+        /** May be called at most once. */
+        void lend(byte[] content) {
+            synchronized (loans) {
+                if (!closed) {
+                    block = content;
+                    if (loans.merge(content, 1, Integer::sum) == 1) {
+                        lentBytes.addAndGet(content.length);
+                    }
+                }
             }
         }
 
         @Override
         public void close() {
-            synchronized (this) {
+            synchronized (loans) {
                 closed = true;
-                lentBytes.addAndGet(-bytes);
-                bytes = 0;
+                byte[] content = block;
+                block = null;
+                if (content == null || loans.merge(content, -1, Integer::sum) > 0) {
+                    return;
+                }
+                loans.remove(content);
+                lentBytes.addAndGet(-content.length);
             }
             if (awaitsLoans) {
                 awaitsLoans = false;
-                loop.execute(BlockCache.this::startDownloads);
+                try {
+                    loop.execute(BlockCache.this::startDownloads);
+                } catch (RejectedExecutionException stopped) {
+                    LOG.debug("no download starts, because {} has stopped", loop.name());
+                }
             }
         }
     }

@@ -44,7 +44,7 @@ class BlockCacheTest {
                 // No block follows another, so none is read ahead.
                 reads.add(cache.block(index, 2 * reader).thenAccept(content -> {
                     BlockCache.Loan loan = cache.newLoan();
-                    loan.add(content.length);
+                    loan.lend(content);
                     untaken.add(loan);
                 }));
             }
@@ -57,5 +57,20 @@ class BlockCacheTest {
             untaken.clear();
         }
         assertThat(reads).allSatisfy(read -> assertThat(read).isCompleted());
+    }
+
+    @Test
+    void aBlockForManyReadersCountsOnce() {
+        List<Promise<byte[]>> reads = new ArrayList<>();
+        loop.enter(() -> reads.add(cache.block(index, 0)));
+        byte[] shared = world.await(reads.get(0));
+        for (int reader = 0; reader < READERS; reader++) {
+            cache.newLoan().lend(shared);
+        }
+
+        loop.enter(() -> reads.add(cache.block(index, 2)));
+        world.runUntilIdle();
+
+        assertThat(reads.get(1)).isCompleted();
     }
 }

@@ -76,7 +76,7 @@ final class Follower implements StreamReader {
     private boolean describing;
     private boolean described;
     private boolean hasArchiveTurn;
-    // Whether the private reader has returned records since it was opened.
+    // Whether the private reader has returned records since it was opened or got its turn.
     private boolean productive;
 
     private TailShard.@Nullable FollowedStream joined;
@@ -432,6 +432,7 @@ final class Follower implements StreamReader {
         }
         if (offset < localOffset) {
             hasArchiveTurn = archiveTurn.tryResize(1);
+            productive = false;
             if (!hasArchiveTurn) {
                 closeReader();
             }
