@@ -14,8 +14,8 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Checks that every decoder of a module either accepts an input or throws its documented exception, in bounded memory.
  *
- * <p>{@code -Dfuzz.inputs} and {@code -Dfuzz.seed} set the number of inputs and the seed of the extended suite, and {@code
- * -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
+ * <p>{@code -Dfuzz.inputs} and {@code -Dfuzz.seed} set the number of inputs and the seed of the extended suite, and
+ * {@code -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
  */
 public abstract class DecoderContract {
     private static final long SEED = NumberProperty.asSeed("fuzz.seed", 1);
@@ -26,6 +26,11 @@ public abstract class DecoderContract {
 
     protected DecoderContract(Targets targets) {
         this.targets = targets;
+    }
+
+    @TestFactory
+    Stream<DynamicTest> acceptsOrRejectsSamplesAndEarlierFindings() {
+        return chosen().map(target -> dynamicTest(target.name(), () -> Fuzzer.run(target, SEED, 0)));
     }
 
     @TestFactory

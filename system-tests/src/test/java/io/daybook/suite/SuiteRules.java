@@ -28,7 +28,8 @@ final class SuiteRules {
     private static final String EXTENDED = "extended";
 
     /**
-     * The tags that move a test from the default run to a suite. {@code tests.excluded} in the parent POM lists the same tags.
+     * The tags that move a test from the default run to a suite. {@code tests.excluded} in the parent POM lists the
+     * same tags.
      */
     static final Set<String> TAGS =
             Set.of(EXTENDED, "cli", "process", "interop", "kafka", "deploy", "soak", "benchmark");
@@ -209,7 +210,9 @@ final class SuiteRules {
         return found;
     }
 
-    /** Returns the default and extended tests of a class and, if there are any, its initializers and lifecycle methods. */
+    /**
+     * Returns the default and extended tests of a class and, if there are any, its initializers and lifecycle methods.
+     */
     private static List<JavaCodeUnit> defaultEntryPoints(JavaClass type) {
         if (!inheritedTags(type).allMatch(EXTENDED::equals)
                 || tests(type).noneMatch(test -> tags(test).allMatch(EXTENDED::equals))) {
