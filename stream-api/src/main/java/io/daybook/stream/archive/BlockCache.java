@@ -11,7 +11,6 @@ import io.daybook.stream.metadata.proto.ArchiveIndex;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -76,8 +75,8 @@ public final class BlockCache {
     private long loadingBytes;
     private long prefetchedBytes;
     private long usedBytes;
-    // The number of open loans of each block. Guarded by itself.
-    private final IdentityHashMap<byte[], Integer> loans = new IdentityHashMap<>();
+    // The number of open loans of each block, by its identity. Guarded by itself.
+    private final Map<byte[], Integer> loans = new LinkedHashMap<>();
     private final AtomicLong lentBytes = new AtomicLong();
     private volatile boolean awaitsLoans;
 
