@@ -8,6 +8,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
@@ -200,22 +201,74 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(store.requests() - requests).isLessThanOrEqualTo(2L * reads.size());
     }
 
-    @Test
-    void aPageThatGetsItsTurnLateStillGetsItsRecords() {
-        int blocks = 24;
-        evictForABusyCache(blocks);
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aDownloadDoesNotUseUpAFollowersTimeSlice(int firstOfBlock) {
+        evictBlocks();
+        Namespace proxy = world.process("proxy");
+        Loop proxyLoop = world.sim.node("proxy").loop("followers");
+        ProxyMemory memory = ProxyMemory.of(DataSize.mebibytes(64), proxyLoop.clock());
+        StreamReader follower = new SharedTails(proxy, proxyLoop, memory)
+                .follow(world.await(proxy.open("s")), 0, ReaderOptions.DEFAULT, null);
+        store.delay(Duration.ofSeconds(5));
+        for (int i = 0; i < firstOfBlock; i++) {
+            assertThat(world.await(follower.next(1, 1, ROUND))).hasSize(1);
+        }
+
+        CompletableFuture<Records> first = follower.next(1, 1, ROUND);
+        world.sim.runFor(Duration.ofMillis(500));
+        MemoryBudget readers = memory.readers();
+        readers.newReservation().resize(readers.capacity() - readers.used());
+        CompletableFuture<Boolean> competitor =
+                readers.newReservation().reserve(ProxyMemory.READER_BYTES, ROUND, proxyLoop);
+
+        assertThat(world.await(first)).extracting(ReadRecord::offset).containsExactly((long) firstOfBlock);
+        assertThat(world.await(follower.next(1, 1, ROUND)))
+                .extracting(ReadRecord::offset)
+                .containsExactly(firstOfBlock + 1L);
+        assertThat(competitor).isNotDone();
+        assertThat(world.await(competitor)).isTrue();
+    }
+
+    private StreamService startProxy() {
         SimProxies proxies = new SimProxies(world, List.of("proxy"));
         proxies.beReliable();
         proxies.restart("proxy");
         run(1);
-        StreamService service =
-                world.await(proxies.callOnce("proxy", (found, caller) -> CompletableFuture.completedFuture(found)));
-        world.await(readPage(service, 0));
+        return world.await(proxies.callOnce("proxy", (found, caller) -> CompletableFuture.completedFuture(found)));
+    }
+
+    @Test
+    void aPageThatRestartsForATurnKeepsItsPosition() {
+        int blocks = 14;
+        evictForABusyCache(blocks);
+        StreamService service = startProxy();
+        store.delay(Duration.ofSeconds(2));
+
+        // These positions have no offset until a reader is open, so the pages start without a turn.
+        List<CompletableFuture<Page>> pages = LongStream.range(0, blocks)
+                .mapToObj(offset -> readPage(service, StartPosition.last(tail - offset)))
+                .toList();
+
+        for (int offset = 0; offset < blocks; offset++) {
+            assertThat(world.await(pages.get(offset)).records())
+                    .extracting(ReadRecord::offset)
+                    .containsExactly((long) offset);
+        }
+    }
+
+    @Test
+    void aPageThatGetsItsTurnLateStillGetsItsRecords() {
+        int blocks = 24;
+        evictForABusyCache(blocks);
+        StreamService service = startProxy();
+        world.await(readPage(service, StartPosition.offset(0)));
         store.delay(Duration.ofSeconds(7));
         long requests = store.requests();
 
         List<CompletableFuture<Boolean>> served = LongStream.range(1, blocks)
-                .mapToObj(offset -> readPage(service, offset).handle((page, failure) -> {
+                .mapToObj(StartPosition::offset)
+                .map(from -> readPage(service, from).handle((page, failure) -> {
                     if (failure != null) {
                         assertThat(Futures.cause(failure)).isInstanceOf(StreamException.ReadStalled.class);
                     }
@@ -229,9 +282,9 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(store.requests() - requests).isEqualTo(pages);
     }
 
-    private static CompletableFuture<Page> readPage(StreamService service, long offset) {
+    private static CompletableFuture<Page> readPage(StreamService service, StartPosition from) {
         Reservation memory = service.memory().responses().newReservation();
-        PageQuery query = new PageQuery(StartPosition.offset(offset), ReaderOptions.DEFAULT, 1, Duration.ZERO, 0);
+        PageQuery query = new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ZERO, 0);
         return service.reads()
                 .read(
                         Caller.unrestricted("reader"),

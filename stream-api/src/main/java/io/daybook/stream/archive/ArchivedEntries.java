@@ -82,7 +82,7 @@ public final class ArchivedEntries {
         return blockOf(first).thenApply(block -> block.entries(first, countMax, bytesMax));
     }
 
-    /** Returns the block with the entry {@code first}, and charges it to {@code loan}. */
+    /** Returns the block with the entry {@code first}, and charges it to {@code loan}, which must be unused. */
     public Promise<Block> borrow(long first, BlockCache.Loan loan) {
         return blockOf(first).thenApply(block -> {
             loan.lend(block.content);

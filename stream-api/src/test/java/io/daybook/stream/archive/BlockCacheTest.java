@@ -73,4 +73,24 @@ class BlockCacheTest {
 
         assertThat(reads.get(1)).isCompleted();
     }
+
+    @Test
+    void aSharedBlockCountsUntilItsLastLoanEnds() {
+        byte[] shared = new byte[BUDGET_BLOCKS * BLOCK_BYTES];
+        BlockCache.Loan first = cache.newLoan();
+        BlockCache.Loan last = cache.newLoan();
+        first.lend(shared);
+        last.lend(shared);
+        List<Promise<byte[]>> reads = new ArrayList<>();
+        loop.enter(() -> reads.add(cache.block(index, 0)));
+
+        first.close();
+        first.close();
+        world.runUntilIdle();
+        assertThat(reads.get(0)).isNotDone();
+
+        last.close();
+        world.runUntilIdle();
+        assertThat(reads.get(0)).isCompleted();
+    }
 }

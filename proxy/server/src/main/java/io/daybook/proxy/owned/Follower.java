@@ -76,7 +76,7 @@ final class Follower implements StreamReader {
     private boolean describing;
     private boolean described;
     private boolean hasArchiveTurn;
-    // Whether the private reader has returned records since it was opened or got its turn.
+    // Whether the private reader has returned records since it was opened, or since this follower got its turn.
     private boolean productive;
 
     private TailShard.@Nullable FollowedStream joined;
