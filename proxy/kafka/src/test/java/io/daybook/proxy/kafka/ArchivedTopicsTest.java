@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.objects.ObjectStores;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.ObjectStore;
@@ -27,6 +28,7 @@ import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.writer.WriterConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -173,7 +175,7 @@ final class ArchivedTopicsTest {
             consumer.assign(List.of(EVICTED, new TopicPartition("orders", 1)));
             consumer.seekToBeginning(List.of());
             assertThat(GroupClients.read(consumer, 1)).containsExactly("local");
-            assertThat(connection.send(searchByTime(), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
+            assertThat(connection.send(searchByTime(1), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
 
             storeResponds.complete(null);
             assertThat(GroupClients.read(consumer, 3)).containsExactly("a", "b", "c");
@@ -201,7 +203,7 @@ final class ArchivedTopicsTest {
                 .toList();
         try (var consumer = proxies.consumer(Map.of("auto.offset.reset", "none"));
                 GroupConnection connection = new GroupConnection(proxy)) {
-            assertThat(connection.send(searchByTime(), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
+            assertThat(connection.send(searchByTime(1), 7).errorCounts()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR);
             consumer.assign(List.of(new TopicPartition("orders", 1)));
             consumer.seekToBeginning(List.of());
             assertThat(GroupClients.read(consumer, 1)).containsExactly("local");
@@ -209,6 +211,41 @@ final class ArchivedTopicsTest {
 
         storeResponds.complete(null);
         searches.forEach(body -> assertThat(body.join()).containsSubsequence("id: 0", "id: 1"));
+    }
+
+    @Test
+    void searchesForTheLargestTimestampLeaveMemoryToOthers() throws Exception {
+        initArchive();
+        daybook.setDefaults(daybook.defaults().withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO)));
+        create(Map.of());
+        appendSegment("orders", "a");
+        daybook.seal("orders");
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        storeResponds = new CompletableFuture<>();
+
+        List<CompletableFuture<Map<Errors, Integer>>> searches = IntStream.range(0, 24)
+                .mapToObj(i ->
+                        CompletableFuture.supplyAsync(this::searchLargestTime, search -> new Thread(search).start()))
+                .toList();
+
+        assertThat(searches)
+                .allSatisfy(errors -> assertThat(errors.join()).containsOnlyKeys(Errors.KAFKA_STORAGE_ERROR));
+        assertThat(proxy.metrics().series())
+                .filteredOn(series -> series.name().equals("daybook.proxy.memory.rejections"))
+                .extracting(Metrics.Series::value)
+                .containsOnly(0L);
+        storeResponds.complete(null);
+        assertThat(offset(OffsetSpec.maxTimestamp())).isZero();
+    }
+
+    private Map<Errors, Integer> searchLargestTime() {
+        try (GroupConnection connection = new GroupConnection(proxy)) {
+            return connection
+                    .send(searchByTime(ListOffsetsRequest.MAX_TIMESTAMP), 7)
+                    .errorCounts();
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
     }
 
     @Test
@@ -224,11 +261,11 @@ final class ArchivedTopicsTest {
         assertThat(get("application/json").join()).contains("READ_STALLED", "archive status");
     }
 
-    private static ListOffsetsRequest.Builder searchByTime() {
+    private static ListOffsetsRequest.Builder searchByTime(long timestamp) {
         return ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
                 .setTargetTimes(List.of(new ListOffsetsTopic()
                         .setName("orders")
-                        .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(1)))));
+                        .setPartitions(List.of(new ListOffsetsPartition().setTimestamp(timestamp)))));
     }
 
     private void initArchive() {

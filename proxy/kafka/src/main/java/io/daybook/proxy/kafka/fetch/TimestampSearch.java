@@ -7,6 +7,7 @@ import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.ReaderOpening;
+import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 final class TimestampSearch {
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration READ_STEP = Duration.ofMillis(500);
     private static final int SCAN_BYTES = 256 << 10;
     private static final int SCAN_RECORDS = 4096;
     // A truncation during a search must give a retriable error.
@@ -48,6 +50,9 @@ final class TimestampSearch {
         }
     }
 
+    /** An open reader, and its turn for the archive, which it takes when it needs one. */
+    private record Source(StreamReader reader, Reservation archiveTurn) {}
+
     /** Creates a search among the records before offset {@code end}. */
     TimestampSearch(LogStream stream, long end, ProxyComponents components) {
         this.stream = stream;
@@ -60,7 +65,7 @@ final class TimestampSearch {
         return withReader(
                 StartPosition.eventTime(timestamp),
                 ReaderOptions.skipping(Gap.Reason.REMOVED),
-                reader -> readFirst(reader, timestamp, 1));
+                source -> readFirst(source, timestamp, 1));
     }
 
     /**
@@ -72,17 +77,16 @@ final class TimestampSearch {
             if (info.head() >= end) {
                 return CompletableFuture.completedFuture(Found.NOTHING);
             }
-            return withReader(StartPosition.offset(end - 1), STORED, TimestampSearch::readLargestTime)
+            return withReader(StartPosition.offset(end - 1), STORED, this::readLargestTime)
                     .thenCompose(this::firstFrom)
                     .thenCompose(found -> found.equals(Found.NOTHING)
-                            ? withReader(StartPosition.head(), STORED, reader -> scan(reader, found, deadline))
+                            ? withReader(StartPosition.head(), STORED, source -> scan(source, found, deadline))
                             : CompletableFuture.completedFuture(found));
         });
     }
 
-    private static CompletableFuture<Long> readLargestTime(StreamReader reader) {
-        return reader.next(1, 1, READ_TIMEOUT).thenApply(records -> {
-            checkComplete(reader, records);
+    private CompletableFuture<Long> readLargestTime(Source source) {
+        return read(source, 1, 1).thenApply(records -> {
             if (records.isEmpty()) {
                 // No record has this time, so the partition is scanned.
                 return Long.MAX_VALUE;
@@ -93,16 +97,15 @@ final class TimestampSearch {
         });
     }
 
-    private CompletableFuture<Found> scan(StreamReader reader, Found before, Deadline deadline) {
-        long from = reader.offset();
+    private CompletableFuture<Found> scan(Source source, Found before, Deadline deadline) {
+        long from = source.reader().offset();
         if (from >= end) {
             return CompletableFuture.completedFuture(before);
         }
         if (deadline.expired(components.loop().clock())) {
             throw new KafkaStorageException("the search for the largest timestamp took too long");
         }
-        return reader.next(Integer.MAX_VALUE, SCAN_BYTES, READ_TIMEOUT).thenCompose(records -> {
-            checkComplete(reader, records);
+        return read(source, Integer.MAX_VALUE, SCAN_BYTES).thenCompose(records -> {
             Found best = before;
             for (StoredBatch batch : records.batches()) {
                 RecordCursor cursor = RecordCursor.of(batch);
@@ -112,7 +115,43 @@ final class TimestampSearch {
                     }
                 }
             }
-            return scan(reader, best, deadline);
+            return scan(source, best, deadline);
+        });
+    }
+
+    private CompletableFuture<Records> read(Source source, int recordsMax, int bytesMax) {
+        Deadline deadline = Deadline.after(components.loop().clock(), READ_TIMEOUT);
+        return read(source, recordsMax, bytesMax, deadline);
+    }
+
+    private CompletableFuture<Records> read(Source source, int recordsMax, int bytesMax, Deadline deadline) {
+        return source.reader().next(recordsMax, bytesMax, READ_STEP).thenCompose(records -> {
+            if (records.equals(Records.NONE)
+                    && !deadline.expired(components.loop().clock())) {
+                return requireTurnIfEvicted(source)
+                        .thenCompose(allowed -> read(source, recordsMax, bytesMax, deadline));
+            }
+            checkComplete(source.reader(), records);
+            return CompletableFuture.completedFuture(records);
+        });
+    }
+
+    /**
+     * While others need memory, a search that waits for the archive fails unless a turn is free. Its download
+     * continues, and serves the client's retry.
+     */
+    private CompletableFuture<Void> requireTurnIfEvicted(Source source) {
+        if (source.archiveTurn().bytes() > 0
+                || components.tails().memory().readers().waiting() == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return stream.describe().thenAccept(info -> {
+            ArchiveStatus archive = info.archive();
+            if (archive != null
+                    && source.reader().offset() < archive.localOffset()
+                    && !source.archiveTurn().tryResize(1)) {
+                throw new KafkaStorageException("too many reads are waiting for the archive");
+            }
         });
     }
 
@@ -124,8 +163,9 @@ final class TimestampSearch {
     }
 
     private <T> CompletableFuture<T> withReader(
-            StartPosition start, ReaderOptions options, Function<StreamReader, CompletableFuture<T>> read) {
+            StartPosition start, ReaderOptions options, Function<Source, CompletableFuture<T>> read) {
         Reservation memory = components.tails().memory().readers().newReservation();
+        Reservation archiveTurn = components.tails().newArchiveTurn();
         Loop loop = components.loop(stream.id());
         return new ReaderOpening(
                         stream,
@@ -134,9 +174,12 @@ final class TimestampSearch {
                         () -> memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop),
                         loop)
                 .open(start, () -> stream.openReader(start, options))
-                .thenCompose(reader ->
-                        Async.on(loop, () -> read.apply(reader)).whenComplete((found, failure) -> reader.close()))
-                .whenComplete((found, failure) -> memory.close());
+                .thenCompose(reader -> Async.on(loop, () -> read.apply(new Source(reader, archiveTurn)))
+                        .whenComplete((found, failure) -> reader.close()))
+                .whenComplete((found, failure) -> {
+                    memory.close();
+                    archiveTurn.close();
+                });
     }
 
     /**
@@ -144,18 +187,17 @@ final class TimestampSearch {
      * none, the reader starts at the tail, where records with earlier times may have been appended since. They are
      * skipped, as are those after a match that compaction has removed.
      */
-    private CompletableFuture<Found> readFirst(StreamReader reader, long timestamp, int recordsMax) {
-        if (reader.offset() >= end) {
+    private CompletableFuture<Found> readFirst(Source source, long timestamp, int recordsMax) {
+        if (source.reader().offset() >= end) {
             return CompletableFuture.completedFuture(Found.NOTHING);
         }
-        return reader.next(recordsMax, SCAN_BYTES, READ_TIMEOUT).thenCompose(records -> {
-            checkComplete(reader, records);
+        return read(source, recordsMax, SCAN_BYTES).thenCompose(records -> {
             for (ReadRecord record : records) {
                 if (record.offset() < end && record.eventTimeOrTimestamp() >= timestamp) {
                     return CompletableFuture.completedFuture(new Found(record.offset(), record.eventTimeOrTimestamp()));
                 }
             }
-            return readFirst(reader, timestamp, SCAN_RECORDS);
+            return readFirst(source, timestamp, SCAN_RECORDS);
         });
     }
 }
