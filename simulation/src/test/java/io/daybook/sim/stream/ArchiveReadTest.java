@@ -12,6 +12,7 @@ import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.owned.SearchReader;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.Page;
@@ -32,6 +33,7 @@ import io.daybook.stream.reader.ReaderConfig;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -230,6 +232,37 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(world.await(competitor)).isTrue();
     }
 
+    @Test
+    void searchesQueueForTurnsAndLeaveMemoryToOthers() {
+        int blocks = 4;
+        evictForABusyCache(blocks);
+        Namespace proxy = world.process("proxy");
+        Loop proxyLoop = world.sim.node("proxy").loop("searches");
+        DataSize memory = DataSize.bytes(3 * 8 * ProxyMemory.READER_BYTES);
+        SharedTails tails = new SharedTails(proxy, proxyLoop, ProxyMemory.of(memory, proxyLoop.clock()));
+        LogStream searched = failingToDescribe(world.await(proxy.open("s")), 1);
+        store.delay(Duration.ofSeconds(6));
+
+        List<CompletableFuture<Records>> reads = new ArrayList<>();
+        for (int i = 0; i < 6 * blocks; i++) {
+            SearchReader reader = new SearchReader(searched, ReaderOptions.DEFAULT, tails, proxyLoop);
+            reads.add(reader.open(StartPosition.offset(i % blocks))
+                    .thenCompose(opened -> reader.next(1, 1))
+                    .whenComplete((records, failure) -> reader.close()));
+        }
+        world.sim.runFor(Duration.ofSeconds(5));
+        store.delay(Duration.ZERO);
+
+        assertThat(reads).noneMatch(CompletableFuture::isDone);
+        assertThat(tails.memory().readers().waiting()).isZero();
+        assertThat(tails.newArchiveTurn().budget().waiting()).isPositive();
+        for (int i = 0; i < reads.size(); i++) {
+            assertThat(world.await(reads.get(i))).extracting(ReadRecord::offset).containsExactly((long) i % blocks);
+        }
+        assertThat(tails.memory().readers().used()).isZero();
+        assertThat(tails.newArchiveTurn().budget().used()).isZero();
+    }
+
     private StreamService startProxy() {
         SimProxies proxies = new SimProxies(world, List.of("proxy"));
         proxies.beReliable();
@@ -249,6 +282,8 @@ class ArchiveReadTest extends ArchiveFixture {
         List<CompletableFuture<Page>> pages = LongStream.range(0, blocks)
                 .mapToObj(offset -> readPage(service, StartPosition.last(tail - offset)))
                 .toList();
+        world.sim.runFor(Duration.ofMillis(500));
+        assertThat(service.memory().readers().waiting()).isPositive();
 
         for (int offset = 0; offset < blocks; offset++) {
             assertThat(world.await(pages.get(offset)).records())

@@ -1,0 +1,136 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.stream.ArchiveStatus;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads existing records that the proxy inspects itself, within the budget for readers. While others need memory, it
+ * waits for the archive only with a {@linkplain SharedTails#newArchiveTurn turn}.
+ *
+ * <p>Thread safety: the methods may be called from any thread, each after the previous one has completed.
+ */
+public final class SearchReader implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SearchReader.class);
+
+    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration READ_STEP = Duration.ofMillis(500);
+
+    private final LogStream stream;
+    private final ReaderOptions options;
+    private final Reservation memory;
+    private final Reservation archiveTurn;
+    private final Loop loop;
+    private volatile @Nullable StreamReader reader;
+
+    // The records before this offset are known to be only in the archive. Confined to the loop, as is the flag.
+    private long localOffset;
+    private boolean lookedUp;
+
+    /** Creates a reader, which the caller must close even if {@link #open} fails. */
+    public SearchReader(LogStream stream, ReaderOptions options, SharedTails tails, Loop loop) {
+        this.stream = stream;
+        this.options = options;
+        this.memory = tails.memory().readers().newReservation();
+        this.archiveTurn = tails.newArchiveTurn();
+        this.loop = loop;
+    }
+
+    /** Finds {@code start}. Fails as {@link ReaderOpening#open} does. */
+    public CompletableFuture<Void> open(StartPosition start) {
+        return new ReaderOpening(
+                        stream,
+                        options,
+                        memory,
+                        () -> memory.reserve(ProxyMemory.READER_BYTES, MEMORY_TIMEOUT, loop),
+                        loop)
+                .open(start, () -> stream.openReader(start, options))
+                .thenAccept(opened -> reader = opened);
+    }
+
+    /** Returns the offset of the next record. */
+    public long offset() {
+        return Objects.requireNonNull(reader).offset();
+    }
+
+    /** Reads the next records. Returns none if they or a turn do not arrive within 10 s, which ends the search. */
+    public CompletableFuture<Records> next(int recordsMax, long bytesMax) {
+        return Async.on(loop, () -> read(recordsMax, bytesMax, Deadline.after(loop.clock(), READ_TIMEOUT)));
+    }
+
+    private CompletableFuture<Records> read(int recordsMax, long bytesMax, Deadline deadline) {
+        StreamReader current = Objects.requireNonNull(reader);
+        if (current.offset() >= localOffset) {
+            archiveTurn.release();
+        }
+        return loop.<Records>adopt(current.next(recordsMax, bytesMax, READ_STEP))
+                .thenCompose(records -> {
+                    if (!records.equals(Records.NONE) || deadline.expired(loop.clock())) {
+                        return loop.completed(records);
+                    }
+                    if (mayKeepWaiting()) {
+                        return read(recordsMax, bytesMax, deadline);
+                    }
+                    StartPosition position = StartPosition.offset(current.offset());
+                    current.close();
+                    memory.release();
+                    return archiveTurn
+                            .reserve(1, Duration.ofNanos(Math.max(0, deadline.remainingNanos(loop.clock()))), loop)
+                            .thenCompose(granted -> granted
+                                    ? open(position).thenCompose(opened -> next(recordsMax, bytesMax))
+                                    : CompletableFuture.completedFuture(Records.NONE));
+                });
+    }
+
+    private boolean mayKeepWaiting() {
+        if (memory.budget().waiting() == 0) {
+            return true;
+        }
+        lookUpLocalOffset();
+        return offset() >= localOffset || archiveTurn.tryResize(1);
+    }
+
+    /** The read does not wait for the lookup. After a failure, its next step repeats it. */
+    private void lookUpLocalOffset() {
+        if (lookedUp) {
+            return;
+        }
+        lookedUp = true;
+        Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
+            if (info == null) {
+                LOG.debug("stream={} cannot be described during a search", stream.id(), failure);
+                lookedUp = false;
+                return;
+            }
+            ArchiveStatus archive = info.archive();
+            localOffset = archive == null ? 0 : archive.localOffset();
+        });
+    }
+
+    @Override
+    public void close() {
+        StreamReader current = reader;
+        if (current != null) {
+            current.close();
+        }
+        memory.close();
+        archiveTurn.close();
+    }
+}
