@@ -240,7 +240,7 @@ class ArchiveReadTest extends ArchiveFixture {
         Loop proxyLoop = world.sim.node("proxy").loop("searches");
         DataSize memory = DataSize.bytes(3 * 8 * ProxyMemory.READER_BYTES);
         SharedTails tails = new SharedTails(proxy, proxyLoop, ProxyMemory.of(memory, proxyLoop.clock()));
-        LogStream searched = failingToDescribe(world.await(proxy.open("s")), 1);
+        LogStream searched = failingToDescribe(world.await(proxy.open("s")), 8);
         store.delay(Duration.ofSeconds(6));
 
         List<CompletableFuture<Records>> reads = new ArrayList<>();

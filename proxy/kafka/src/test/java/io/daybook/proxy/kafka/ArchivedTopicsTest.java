@@ -24,6 +24,7 @@ import io.daybook.proxy.kafka.group.GroupClients;
 import io.daybook.proxy.kafka.group.GroupConnection;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.writer.WriterConfig;
@@ -224,8 +225,7 @@ final class ArchivedTopicsTest {
         storeResponds = new CompletableFuture<>();
 
         List<CompletableFuture<Map<Errors, Integer>>> searches = IntStream.range(0, 24)
-                .mapToObj(i ->
-                        CompletableFuture.supplyAsync(this::searchLargestTime, search -> new Thread(search).start()))
+                .mapToObj(i -> startSearch(ListOffsetsRequest.MAX_TIMESTAMP))
                 .toList();
 
         assertThat(searches)
@@ -238,14 +238,36 @@ final class ArchivedTopicsTest {
         assertThat(offset(OffsetSpec.maxTimestamp())).isZero();
     }
 
-    private Map<Errors, Integer> searchLargestTime() {
-        try (GroupConnection connection = new GroupConnection(proxy)) {
-            return connection
-                    .send(searchByTime(ListOffsetsRequest.MAX_TIMESTAMP), 7)
-                    .errorCounts();
-        } catch (IOException failure) {
-            throw new UncheckedIOException(failure);
-        }
+    @Test
+    void aTruncationDuringASearchIsRetriable() throws Exception {
+        initArchive();
+        daybook.setDefaults(daybook.defaults().withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO)));
+        create(Map.of());
+        appendSegment("orders", "a");
+        appendSegment("orders", "b");
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        storeResponds = new CompletableFuture<>();
+
+        CompletableFuture<Map<Errors, Integer>> search = startSearch(1);
+        eventually().until(() -> storeResponds.getNumberOfDependents() > 0);
+        daybook.truncate("orders", StartPosition.offset(1));
+        eventually().until(() -> offset(OffsetSpec.earliest()) == 1);
+        storeResponds.complete(null);
+
+        assertThat(search.join().keySet()).isSubsetOf(Errors.NONE, Errors.KAFKA_STORAGE_ERROR);
+        assertThat(offset(OffsetSpec.forTimestamp(1))).isEqualTo(1);
+    }
+
+    private CompletableFuture<Map<Errors, Integer>> startSearch(long timestamp) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try (GroupConnection connection = new GroupConnection(proxy)) {
+                        return connection.send(searchByTime(timestamp), 7).errorCounts();
+                    } catch (IOException failure) {
+                        throw new UncheckedIOException(failure);
+                    }
+                },
+                search -> new Thread(search).start());
     }
 
     @Test

@@ -40,9 +40,10 @@ public final class SearchReader implements AutoCloseable {
     private final Loop loop;
     private volatile @Nullable StreamReader reader;
 
-    // The records before this offset are known to be only in the archive. Confined to the loop, as is the flag.
+    // The records before this offset are known to be only in the archive. Confined to the loop, as are the flags.
     private long localOffset;
-    private boolean lookedUp;
+    private boolean describing;
+    private boolean described;
 
     /** Creates a reader, which the caller must close even if {@link #open} fails. */
     public SearchReader(LogStream stream, ReaderOptions options, SharedTails tails, Loop loop) {
@@ -70,16 +71,30 @@ public final class SearchReader implements AutoCloseable {
         return Objects.requireNonNull(reader).offset();
     }
 
-    /** Reads the next records. Returns none if they or a turn do not arrive within 10 s, which ends the search. */
+    /**
+     * Reads the next records. Waits up to 10 s for them or for a turn, and another 10 s after it has queued for a turn.
+     *
+     * @return a future of {@link Records#NONE} after a timeout, in which case the caller must close this reader. It can
+     *     also fail as {@link #open} does.
+     */
     public CompletableFuture<Records> next(int recordsMax, long bytesMax) {
-        return Async.on(loop, () -> read(recordsMax, bytesMax, Deadline.after(loop.clock(), READ_TIMEOUT)));
+        return Async.on(loop, () -> {
+            if (offset() >= localOffset || archiveTurn.budget().waiting() > 0) {
+                archiveTurn.release();
+            }
+            if (!described && isContended()) {
+                lookUpLocalOffset();
+            }
+            return read(recordsMax, bytesMax, newDeadline());
+        });
+    }
+
+    private Deadline newDeadline() {
+        return Deadline.after(loop.clock(), READ_TIMEOUT);
     }
 
     private CompletableFuture<Records> read(int recordsMax, long bytesMax, Deadline deadline) {
         StreamReader current = Objects.requireNonNull(reader);
-        if (current.offset() >= localOffset) {
-            archiveTurn.release();
-        }
         return loop.<Records>adopt(current.next(recordsMax, bytesMax, READ_STEP))
                 .thenCompose(records -> {
                     if (!records.equals(Records.NONE) || deadline.expired(loop.clock())) {
@@ -94,31 +109,39 @@ public final class SearchReader implements AutoCloseable {
                     return archiveTurn
                             .reserve(1, Duration.ofNanos(Math.max(0, deadline.remainingNanos(loop.clock()))), loop)
                             .thenCompose(granted -> granted
-                                    ? open(position).thenCompose(opened -> next(recordsMax, bytesMax))
+                                    ? open(position).thenCompose(opened -> read(recordsMax, bytesMax, newDeadline()))
                                     : CompletableFuture.completedFuture(Records.NONE));
                 });
     }
 
     private boolean mayKeepWaiting() {
-        if (memory.budget().waiting() == 0) {
+        if (!isContended()) {
             return true;
         }
+        if (offset() < localOffset) {
+            return archiveTurn.tryResize(1);
+        }
         lookUpLocalOffset();
-        return offset() >= localOffset || archiveTurn.tryResize(1);
+        return true;
+    }
+
+    private boolean isContended() {
+        return memory.budget().waiting() > 0;
     }
 
     /** The read does not wait for the lookup. After a failure, its next step repeats it. */
     private void lookUpLocalOffset() {
-        if (lookedUp) {
+        if (describing) {
             return;
         }
-        lookedUp = true;
+        describing = true;
         Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
+            describing = false;
             if (info == null) {
                 LOG.debug("stream={} cannot be described during a search", stream.id(), failure);
-                lookedUp = false;
                 return;
             }
+            described = true;
             ArchiveStatus archive = info.archive();
             localOffset = archive == null ? 0 : archive.localOffset();
         });

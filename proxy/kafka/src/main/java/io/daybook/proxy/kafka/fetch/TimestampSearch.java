@@ -24,8 +24,8 @@ final class TimestampSearch {
     private static final int SCAN_BYTES = 256 << 10;
     private static final int SCAN_RECORDS = 4096;
     // A truncation during a search must give a retriable error.
-    private static final ReaderOptions STORED =
-            ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED).withStored(true);
+    private static final ReaderOptions DECODED = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED);
+    private static final ReaderOptions STORED = DECODED.withStored(true);
 
     private final LogStream stream;
     private final long end;
@@ -49,10 +49,7 @@ final class TimestampSearch {
 
     /** Finds the first record at or after a time. */
     CompletableFuture<Found> firstFrom(long timestamp) {
-        return withReader(
-                StartPosition.eventTime(timestamp),
-                ReaderOptions.skipping(Gap.Reason.REMOVED),
-                reader -> readFirst(reader, timestamp, 1));
+        return withReader(StartPosition.eventTime(timestamp), DECODED, reader -> readFirst(reader, timestamp, 1));
     }
 
     /**
