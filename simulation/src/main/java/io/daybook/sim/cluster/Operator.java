@@ -215,8 +215,21 @@ final class Operator {
         TrackedStream stream = catalog.find(name);
         if (stream != null) {
             untilAcknowledged(
-                    "configure " + name, () -> handle(name, stream).configure(config -> config.withArchive(policy)));
+                    "configure " + name,
+                    () -> handle(name, stream)
+                            .configure(config -> config.withArchive(policy))
+                            .exceptionallyCompose(Operator::retriableIfOwnerUnknown));
         }
+    }
+
+    /** The features of an owner without a session are unknown until it returns, or the janitor removes it. */
+    private static <T> CompletableFuture<T> retriableIfOwnerUnknown(Throwable failure) {
+        return CompletableFuture.failedFuture(
+                Futures.cause(failure) instanceof StreamException.Unsupported refusal
+                                && String.valueOf(refusal.getMessage()).contains("has lost its session")
+                        ? new StreamException.Unavailable(
+                                StreamException.Outcome.NOT_APPLIED, refusal.toString(), refusal)
+                        : failure);
     }
 
     /** Changes the replication of a stream's later segments. */

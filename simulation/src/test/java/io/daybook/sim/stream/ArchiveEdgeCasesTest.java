@@ -8,12 +8,14 @@ import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import java.time.Duration;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** Archiving together with truncation, compaction and lost responses. */
@@ -36,6 +38,27 @@ class ArchiveEdgeCasesTest extends ArchiveFixture {
         assertThat(status().copiedOffset()).isEqualTo(tail);
         assertThat(copyCount()).isEqualTo(count);
         assertAllReadable();
+    }
+
+    @Test
+    void refusesNewFeaturesUntilTheJanitorHasRemovedADeadOwner() {
+        create(CONFIG.withArchive(ArchivePolicy.OFF));
+        append(world.await(world.process("writer").openWriter("s")), 0, 1);
+        world.sim.node("janitor").kill();
+        world.sim.node("writer").kill();
+        run(2);
+        UnaryOperator<StreamConfig> compacting = config -> config.withCompaction(CompactionPolicy.ON);
+
+        assertThatThrownBy(() -> setPolicy(EVICTING)).hasMessageContaining("has lost its session");
+        assertThatThrownBy(() -> world.await(stream.configure(compacting)))
+                .hasMessageContaining("has lost its session");
+
+        world.janitorOn("second janitor");
+        run(2);
+        setPolicy(EVICTING);
+        assertSettlesWithCopies(1);
+        world.await(stream.configure(compacting));
+        assertThat(metadata().config().compaction().enabled()).isTrue();
     }
 
     @Test
