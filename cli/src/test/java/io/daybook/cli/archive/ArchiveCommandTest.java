@@ -241,6 +241,40 @@ class ArchiveCommandTest {
     }
 
     @Test
+    void readsWhatAReplacedClusterHasRewrittenOnlyWithAWarning() throws IOException {
+        Path stream = snapshot("s");
+        Path original = copyAt(stream, 0);
+        Path last = copyAt(stream, 4);
+        Path data = unlistedCopy(original, "aa", 2);
+        ArchiveIndex.Builder index = index(data.getParent()).toBuilder();
+        index.getSegmentBuilder().setVersion(1);
+        Files.write(data.resolveSibling("index"), ArchiveFormat.encode(index.build()));
+        Files.writeString(snapshot.resolve("generations/2-ab"), "newer");
+        assertThat(offline("read s").err()).doesNotContain("replaced cluster");
+
+        Files.write(
+                last.resolve("index"),
+                ArchiveFormat.encode(
+                        index(last).toBuilder().setGeneration("2-ab").build()));
+        CommandOutcome read = offline("read s");
+        assertThat(ok(read)).isEqualTo("0 1 2 3 4 5");
+        assertThat(read.err()).contains("older than the last takeover");
+
+        Path info = stream.resolve("info");
+        ArchiveStreamInfo.Builder newer =
+                ArchiveFormat.decode("info", Files.readAllBytes(info), ArchiveStreamInfo.parser()).toBuilder();
+        Files.write(info, ArchiveFormat.encode(newer.setGeneration("2-ab").build()));
+        read = offline("read s");
+        assertThat(ok(read)).isEqualTo("0 1 2 3 4 5");
+        assertThat(read.err()).doesNotContain("replaced cluster");
+
+        Files.delete(original.resolve("index"));
+        read = offline("read s");
+        assertThat(problems(read)).isEqualTo("0 1 2 3 4 5");
+        assertThat(read.err()).contains("offsets 0 to 1", "a replaced cluster has rewritten");
+    }
+
+    @Test
     void readsNoCopyThatFollowsAHigherEpoch() throws IOException {
         Path last = copyAt(snapshot("s"), 4);
         ArchiveIndex.Builder index =

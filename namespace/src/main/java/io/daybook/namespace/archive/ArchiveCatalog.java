@@ -27,8 +27,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -203,7 +205,7 @@ public record ArchiveCatalog(Archive archive) {
         long head = copies.stream().mapToLong(Copy::head).reduce(stream.getHead(), Math::max);
         long end = head;
         long seq = 0;
-        for (SegmentInfo segment : choose(copies, head)) {
+        for (SegmentInfo segment : choose(copies, head, foreignReplacements(info))) {
             if (segment.startOffset() > end) {
                 stream.addSegments(SegmentDescriptor.newBuilder()
                         .setSeq(segment.firstSeq() - 1)
@@ -236,8 +238,21 @@ public record ArchiveCatalog(Archive archive) {
         return StreamMetadataFormat.decode(stream.build(), List.of());
     }
 
-    private static Collection<SegmentInfo> choose(List<Copy> copies, long head) {
+    /**
+     * Returns a predicate for the replacements that an earlier generation has copied, and that {@code info} does not
+     * list. The replaced cluster may have trimmed, merged or compacted them after its history had diverged.
+     */
+    public static Predicate<Copy> foreignReplacements(ArchiveStreamInfo info) {
+        long generation = ArchiveFormat.generationNumber(info.getGeneration());
+        Set<String> listed = new TreeSet<>(info.getReplacementsList());
+        return copy -> copy.segment().lineage().version() > 0
+                && ArchiveFormat.generationNumber(copy.generation()) < generation
+                && !listed.contains(Objects.requireNonNull(copy.segment().copy()));
+    }
+
+    private static Collection<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> lastResort) {
         Comparator<Copy> preference = Comparator.comparing(Copy::complete)
+                .thenComparing(copy -> !lastResort.test(copy))
                 .thenComparing(Copy::own)
                 .thenComparingLong(copy -> copy.segment().lineage().version())
                 .thenComparingLong(copy -> copy.segment().epoch())

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -197,6 +198,7 @@ public final class ArchiveNamespace implements Namespace {
                 .thenCompose(copies -> readInfo(id).thenApply(info -> {
                     StreamMetadata stream = ArchiveCatalog.metadata(info, copies.valid());
                     reportProblems(stream, info.getStream(), copies);
+                    reportForeignReplacements(stream, info, copies.valid());
                     return new ArchivedStream(stream, info.getCursorsMap(), catalog.archive());
                 }));
     }
@@ -221,6 +223,33 @@ public final class ArchiveNamespace implements Namespace {
             report.accept("the archive lacks the last offsets, %d to %d"
                     .formatted(stream.endOfEnded(), info.getSealedOffset() - 1));
         }
+    }
+
+    private void reportForeignReplacements(
+            StreamMetadata stream, ArchiveStreamInfo info, List<ArchiveCatalog.Copy> copies) {
+        List<ArchiveCatalog.Copy> inherited = copies.stream()
+                .filter(copy -> !copy.own() && copy.segment().lineage().version() > 0)
+                .filter(copy -> isChosen(copy.segment(), stream))
+                .toList();
+        inherited.stream()
+                .filter(ArchiveCatalog.foreignReplacements(info))
+                .map(ArchiveCatalog.Copy::segment)
+                .forEach(copy -> onProblem.accept(
+                        "stream %s: offsets %d to %d are read from copy %s, which a replaced cluster has rewritten; records may be missing or differ"
+                                .formatted(stream.name(), copy.startOffset(), copy.endOffset() - 1, copy.copy())));
+        // Without a copy of the current generation, the archive has only the history of the earlier one.
+        if (!inherited.isEmpty()
+                && !info.getGeneration().equals(catalog.archive().generation())
+                && copies.stream().anyMatch(ArchiveCatalog.Copy::own)) {
+            onWarning.accept(
+                    "stream %s: its info object is older than the last takeover, so a segment that the replaced cluster has rewritten may be read; if the cluster still exists, run 'daybook archive run'"
+                            .formatted(stream.name()));
+        }
+    }
+
+    private static boolean isChosen(SegmentInfo copy, StreamMetadata stream) {
+        SegmentInfo chosen = stream.covering(copy.seq());
+        return chosen != null && Objects.equals(chosen.copy(), copy.copy());
     }
 
     private static boolean replacesChosen(SegmentInfo copy, StreamMetadata stream) {

@@ -3,6 +3,7 @@ package io.daybook.namespace.retention;
 import com.google.protobuf.MessageLite;
 import io.daybook.base.config.DataSize;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -142,8 +143,23 @@ record ArchivePlan(
 
     // ---- the info object
 
-    ArchiveStreamInfo info() {
-        return cursorsPart().toBuilder().setStream(ArchiveState.summary(stream)).build();
+    /**
+     * After a takeover, the info lists the stream's replacements, so that a reader can distinguish them from those of
+     * the replaced cluster. No digest covers that list, because only a takeover or a restore adds copies of an earlier
+     * generation to it, and both cause the info to be written again.
+     */
+    ArchiveStreamInfo info(String generation) {
+        ArchiveStreamInfo.Builder info = cursorsPart().toBuilder().setStream(ArchiveState.summary(stream));
+        if (ArchiveFormat.generationNumber(generation) > 1) {
+            info.setGeneration(generation);
+            stream.segments().stream()
+                    .filter(segment -> segment.lineage().version() > 0)
+                    .map(SegmentInfo::copy)
+                    .filter(Objects::nonNull)
+                    .forEach(info::addReplacements);
+            state().getGarbageList().forEach(garbage -> info.addReplacements(garbage.getCopy()));
+        }
+        return info.build();
     }
 
     private ArchiveStreamInfo cursorsPart() {

@@ -119,15 +119,16 @@ final class ArchiveTurn {
     }
 
     private Promise<Void> writeInfo() {
-        return !initial.isInfoDue()
-                ? loop.completed(null)
-                : archive.write(ArchiveFormat.infoKey(id), initial.info())
-                        .thenCompose(done -> archive.checkOwnership())
-                        .thenCompose(owned -> change(ArchiveMutations.infoWritten(
-                                owned.getGeneration(),
-                                initial.infoDigest(),
-                                initial.cursorsDigest(),
-                                clock.earliestMillis())));
+        if (!initial.isInfoDue()) {
+            return loop.completed(null);
+        }
+        String generation = archive.generation();
+        return archive.write(ArchiveFormat.infoKey(id), initial.info(generation))
+                .thenCompose(done -> archive.checkOwnership())
+                .thenCompose(owned -> owned.getGeneration().equals(generation)
+                        ? change(ArchiveMutations.infoWritten(
+                                generation, initial.infoDigest(), initial.cursorsDigest(), clock.earliestMillis()))
+                        : loop.<Void>completed(null));
     }
 
     // ---- copying

@@ -17,6 +17,7 @@ import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.ArchivedPrefix;
 import io.daybook.sim.stream.SimArchive;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
@@ -36,6 +37,8 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -409,24 +412,63 @@ class ArchiveRestoreTest {
     void ignoresWhatAReplacedClusterHasCompacted() {
         init(ArchiveSetup.Mode.KEEP);
         create("s", ArchivePolicy.ON, 3);
-        runUntil(() -> metadata("s").segments().get(2).copy() != null);
-        Map<String, byte[]> shared = objects();
-        Runnable loss = backUp(false);
-        compact("s");
-        Map<String, byte[]> compacted = objects();
-        loss.run();
-        compacted.keySet().forEach(store::remove);
-        shared.forEach(store::write);
-        wipeBookies();
-        release(accepting(false));
-        tool.resumeCollection();
-        init(ArchiveSetup.Mode.TAKE_OVER);
+        replaceAClusterThatKeepsCompacting("s");
 
-        compacted.forEach(store::write);
         backUp(false).run();
         release(accepting(false));
 
         assertThat(read("s")).containsExactly(0L, 1L, 2L);
+    }
+
+    @Test
+    void theArchiveAloneIgnoresWhatAReplacedClusterHasCompacted() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 3);
+        replaceAClusterThatKeepsCompacting("s");
+
+        append("s", 1);
+        runUntil(() -> ArchiveState.uncopied(metadata("s")).isEmpty());
+
+        assertThat(readArchive("s")).containsExactly(0L, 1L, 2L, 3L);
+    }
+
+    @Test
+    void theArchiveAlonePrefersACompactionThatTheNextGenerationLists() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 3);
+        runUntil(() -> ArchiveState.uncopied(metadata("s")).isEmpty());
+        Map<String, byte[]> replaced = objects();
+        compact("s");
+        world.await(client.namespace().configure("s", config -> config.withCompaction(CompactionPolicy.OFF)));
+        runUntil(() -> metadata("s").stored().getArchive().getGarbageCount() == 0);
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        append("s", 1);
+        runUntil(() -> ArchiveState.uncopied(metadata("s")).isEmpty());
+
+        replaced.forEach(store::write);
+
+        assertThat(readArchive("s")).containsExactly(2L, 3L);
+    }
+
+    /** A replaced copy is read until its replacement is copied. */
+    @Test
+    void listsTheGarbageInTheInfoAfterATakeover() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 3);
+        runUntil(() -> ArchiveState.uncopied(metadata("s")).isEmpty());
+        compact("s");
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        StreamMetadata stream = metadata("s");
+        assertThat(stream.stored().getArchive().getGarbageList()).isNotEmpty();
+
+        runUntil(() -> metadata("s").stored().getArchive().getInfoDigest() != 0);
+
+        String key = ArchiveFormat.infoKey(stream.id());
+        assertThat(ArchiveFormat.decode(key, store.read(key), ArchiveStreamInfo.parser())
+                        .getReplacementsList())
+                .containsAll(stream.stored().getArchive().getGarbageList().stream()
+                        .map(GarbageCopy::getCopy)
+                        .toList());
     }
 
     @Test
@@ -509,6 +551,23 @@ class ArchiveRestoreTest {
                 .isSorted();
     }
 
+    /** Restores onto other bookies and takes the archive over. The original cluster compacts the stream in between. */
+    private void replaceAClusterThatKeepsCompacting(String name) {
+        runUntil(() -> ArchiveState.uncopied(metadata(name)).isEmpty());
+        Map<String, byte[]> shared = objects();
+        Runnable loss = backUp(false);
+        compact(name);
+        Map<String, byte[]> compacted = objects();
+        loss.run();
+        compacted.keySet().forEach(store::remove);
+        shared.forEach(store::write);
+        wipeBookies();
+        release(accepting(false));
+        tool.resumeCollection();
+        compacted.forEach(store::write);
+        init(ArchiveSetup.Mode.TAKE_OVER);
+    }
+
     /** Returns the objects of all copies. */
     private Map<String, byte[]> objects() {
         return store.keys(ArchiveFormat.STREAMS).stream()
@@ -559,6 +618,13 @@ class ArchiveRestoreTest {
             });
         }
         return values;
+    }
+
+    /** Reads without the cluster. */
+    private List<Long> readArchive(String name) {
+        return ArchivedPrefix.read(store, metadata(name).id(), 0).records().values().stream()
+                .map(record -> Long.parseLong(record.text()))
+                .toList();
     }
 
     /** Waits until no bookie has the segments before {@code offset}. */
