@@ -158,10 +158,23 @@ public final class NamespaceFeatures {
         return owner == null
                 ? loop.completed(true)
                 : store.get(layout.instance(owner.instanceId()), loop)
-                        .thenApply(node -> node != null
-                                && parse(InstanceRecord.parser(), node)
-                                        .getFeaturesList()
-                                        .contains(feature.stored()));
+                        .thenApply(node -> node != null && announces(node, feature));
+    }
+
+    /**
+     * Returns whether a user may turn on a feature. An owner without a session has unknown features, so it is waited
+     * for while it has an open segment. Without one, it has no appends in flight, and the janitor never removes it.
+     */
+    private Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
+        StreamOwner owner = stream.owner();
+        return owner == null
+                ? loop.completed(true)
+                : store.getLinearizable(layout.instance(owner.instanceId()), loop)
+                        .thenApply(node -> node == null ? stream.unended().isEmpty() : announces(node, feature));
+    }
+
+    private boolean announces(MetaStore.Node instance, StreamFeature feature) {
+        return parse(InstanceRecord.parser(), instance).getFeaturesList().contains(feature.stored());
     }
 
     /**
@@ -182,7 +195,7 @@ public final class NamespaceFeatures {
         }
         Promise<Boolean> supported = current == null || StreamFeature.ARCHIVE.isSetIn(current)
                 ? loop.completed(true)
-                : ownerHas(StreamFeature.ARCHIVE, current);
+                : ownerPermits(StreamFeature.ARCHIVE, current);
         return archiveLocation().thenAcceptBoth(supported, (location, byOwner) -> {
             if (location.getUri().isEmpty()) {
                 throw new StreamException.Unsupported(
@@ -206,7 +219,7 @@ public final class NamespaceFeatures {
         }
         Promise<Boolean> supported = current == null || StreamFeature.COMPACTION.isSetIn(current)
                 ? loop.completed(true)
-                : ownerHas(StreamFeature.COMPACTION, current);
+                : ownerPermits(StreamFeature.COMPACTION, current);
         return store.getLinearizable(layout.config(), loop).thenAcceptBoth(supported, (node, byOwner) -> {
             if (!policy(node).getFeaturesList().contains(StreamFeature.COMPACTION.stored())) {
                 throw new StreamException.Unsupported(

@@ -62,6 +62,24 @@ class ArchiveEdgeCasesTest extends ArchiveFixture {
     }
 
     @Test
+    void acceptsNewFeaturesIfADeadOwnerHasNoOpenSegment() {
+        create(CONFIG.withArchive(ArchivePolicy.OFF));
+        segments(1);
+        world.await(world.process("writer").openWriter("s"));
+        world.sim.node("writer").kill();
+        run(2);
+        assertThat(metadata().owner()).isNotNull();
+
+        setPolicy(EVICTING);
+        assertSettlesWithCopies(1);
+        world.await(stream.configure(config -> config.withCompaction(CompactionPolicy.ON)));
+        world.await(stream.requestCompaction());
+        run(3);
+
+        assertThat(metadata().segments().get(0).lineage().compacted()).isTrue();
+    }
+
+    @Test
     void aTruncationDuringAnUploadLeavesNoObjects() {
         create(CONFIG);
         store.delay(Duration.ofSeconds(10));
