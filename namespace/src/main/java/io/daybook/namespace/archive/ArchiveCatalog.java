@@ -205,7 +205,9 @@ public record ArchiveCatalog(Archive archive) {
         long head = copies.stream().mapToLong(Copy::head).reduce(stream.getHead(), Math::max);
         long end = head;
         long seq = 0;
-        for (SegmentInfo segment : choose(copies, head, foreignReplacements(info))) {
+        Predicate<Copy> foreign = foreignReplacements(info);
+        Predicate<Copy> fillsGap = overlapsGap(choose(copies, head, foreign), head);
+        for (SegmentInfo segment : choose(copies, head, foreign.and(fillsGap.negate()))) {
             if (segment.startOffset() > end) {
                 stream.addSegments(SegmentDescriptor.newBuilder()
                         .setSeq(segment.firstSeq() - 1)
@@ -248,6 +250,22 @@ public record ArchiveCatalog(Archive archive) {
         return copy -> copy.segment().lineage().version() > 0
                 && ArchiveFormat.generationNumber(copy.generation()) < generation
                 && !listed.contains(Objects.requireNonNull(copy.segment().copy()));
+    }
+
+    /** Returns a predicate for the copies with offsets that are missing between {@code head} and a chosen segment. */
+    private static Predicate<Copy> overlapsGap(Collection<SegmentInfo> chosen, long head) {
+        NavigableMap<Long, Long> gapEndsByStart = new TreeMap<>();
+        long end = head;
+        for (SegmentInfo segment : chosen) {
+            if (segment.startOffset() > end) {
+                gapEndsByStart.put(end, segment.startOffset());
+            }
+            end = segment.endOffset();
+        }
+        return copy -> {
+            Map.Entry<Long, Long> gap = gapEndsByStart.lowerEntry(copy.segment().endOffset());
+            return gap != null && gap.getValue() > copy.segment().startOffset();
+        };
     }
 
     private static Collection<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> lastResort) {

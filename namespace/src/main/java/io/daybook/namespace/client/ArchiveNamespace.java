@@ -69,7 +69,7 @@ public final class ArchiveNamespace implements Namespace {
      * Takes ownership of {@code archive}.
      *
      * @param onProblem receives the damage and the gaps that affect a listing or an opened stream
-     * @param onWarning receives what may give a name an unexpected meaning
+     * @param onWarning receives what may give a name an unexpected meaning, or a stream another history
      */
     public ArchiveNamespace(Archive archive, Consumer<String> onProblem, Consumer<String> onWarning) {
         this.catalog = new ArchiveCatalog(archive);
@@ -239,6 +239,7 @@ public final class ArchiveNamespace implements Namespace {
                                 .formatted(stream.name(), copy.startOffset(), copy.endOffset() - 1, copy.copy())));
         // Without a copy of the current generation, the archive has only the history of the earlier one.
         if (!inherited.isEmpty()
+                && !unnamed.containsKey(stream.id())
                 && !info.getGeneration().equals(catalog.archive().generation())
                 && copies.stream().anyMatch(ArchiveCatalog.Copy::own)) {
             onWarning.accept(

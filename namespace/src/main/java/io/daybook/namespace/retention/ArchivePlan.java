@@ -158,6 +158,9 @@ record ArchivePlan(
                     .filter(Objects::nonNull)
                     .forEach(info::addReplacements);
             state().getGarbageList().forEach(garbage -> info.addReplacements(garbage.getCopy()));
+            if (hasUnfinishedCopy()) {
+                info.addReplacements(state().getPendingCopy());
+            }
         }
         return info.build();
     }

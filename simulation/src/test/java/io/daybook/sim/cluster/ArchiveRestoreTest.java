@@ -433,6 +433,19 @@ class ArchiveRestoreTest {
     }
 
     @Test
+    void theArchiveAloneFillsAGapWithWhatAReplacedClusterHasCompacted() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", ArchivePolicy.ON, 3);
+        replaceAClusterThatKeepsCompacting("s");
+        append("s", 1);
+        runUntil(() -> ArchiveState.uncopied(metadata("s")).isEmpty());
+
+        store.remove(key("s", 0, ArchiveFormat.INDEX));
+
+        assertThat(readArchive("s")).containsExactly(2L, 3L);
+    }
+
+    @Test
     void theArchiveAlonePrefersACompactionThatTheNextGenerationLists() {
         init(ArchiveSetup.Mode.KEEP);
         create("s", ArchivePolicy.ON, 3);
