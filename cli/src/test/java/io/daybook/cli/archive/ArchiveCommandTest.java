@@ -260,10 +260,7 @@ class ArchiveCommandTest {
         assertThat(ok(read)).isEqualTo("0 1 2 3 4 5");
         assertThat(read.err()).contains("older than the last takeover");
 
-        Path info = stream.resolve("info");
-        ArchiveStreamInfo.Builder newer =
-                ArchiveFormat.decode("info", Files.readAllBytes(info), ArchiveStreamInfo.parser()).toBuilder();
-        Files.write(info, ArchiveFormat.encode(newer.setGeneration("2-ab").build()));
+        takeOver(stream);
         read = offline("read s");
         assertThat(ok(read)).isEqualTo("0 1 2 3 4 5");
         assertThat(read.err()).doesNotContain("replaced cluster");
@@ -272,6 +269,27 @@ class ArchiveCommandTest {
         read = offline("read s");
         assertThat(problems(read)).isEqualTo("0 1 2 3 4 5");
         assertThat(read.err()).contains("offsets 0 to 1", "a replaced cluster has rewritten");
+    }
+
+    @Test
+    void aReplacedClustersRewriteDisplacesNoRecordsBeyondItsRange() throws IOException {
+        Path stream = snapshot("s");
+        Path first = copyAt(stream, 0);
+        Path last = copyAt(stream, 4);
+        ArchiveIndex original = index(first);
+        Path rewrite = unlistedCopy(first, "aa", 5).getParent();
+        ArchiveIndex.Builder index = index(rewrite).toBuilder();
+        index.getSegmentBuilder().setVersion(1);
+        Files.write(rewrite.resolve("index"), ArchiveFormat.encode(index.build()));
+        takeOver(stream);
+        Files.delete(first.resolve("index"));
+        assertThat(problems(offline("read s --from 2"))).isEqualTo("2 3 4 5");
+
+        Files.delete(last.resolve("index"));
+        Files.write(first.resolve("index"), ArchiveFormat.encode(original));
+        CommandOutcome read = offline("read s");
+        assertThat(ok(read)).isEqualTo("0 1 2 3");
+        assertThat(read.err()).contains("copy aa continues to offset 4");
     }
 
     @Test
@@ -356,6 +374,16 @@ class ArchiveCommandTest {
             }
         }
         return snapshot.resolve(prefix);
+    }
+
+    /** Makes a second generation the owner of the snapshot, and the writer of a stream's info. */
+    private void takeOver(Path stream) throws IOException {
+        Files.writeString(snapshot.resolve("generations/2-ab"), "newer");
+        Path info = stream.resolve("info");
+        ArchiveStreamInfo written = ArchiveFormat.decode("info", Files.readAllBytes(info), ArchiveStreamInfo.parser());
+        Files.write(
+                info,
+                ArchiveFormat.encode(written.toBuilder().setGeneration("2-ab").build()));
     }
 
     private static Path copyAt(Path stream, long offset) throws IOException {

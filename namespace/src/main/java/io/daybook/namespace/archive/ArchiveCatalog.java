@@ -206,7 +206,7 @@ public record ArchiveCatalog(Archive archive) {
         long end = head;
         long seq = 0;
         Predicate<Copy> foreign = foreignReplacements(info);
-        Predicate<Copy> fillsGap = overlapsGap(choose(copies, head, foreign), head);
+        Predicate<Copy> fillsGap = fillsGap(choose(copies, head, foreign), head);
         for (SegmentInfo segment : choose(copies, head, foreign.and(fillsGap.negate()))) {
             if (segment.startOffset() > end) {
                 stream.addSegments(SegmentDescriptor.newBuilder()
@@ -252,20 +252,32 @@ public record ArchiveCatalog(Archive archive) {
                 && !listed.contains(Objects.requireNonNull(copy.segment().copy()));
     }
 
-    /** Returns a predicate for the copies with offsets that are missing between {@code head} and a chosen segment. */
-    private static Predicate<Copy> overlapsGap(Collection<SegmentInfo> chosen, long head) {
-        NavigableMap<Long, Long> gapEndsByStart = new TreeMap<>();
+    /**
+     * Returns a predicate for the copies that have offsets of a gap before a {@code chosen} segment, and that would
+     * open no other gap, because they contain every chosen segment that they overlap.
+     */
+    private static Predicate<Copy> fillsGap(Collection<SegmentInfo> chosen, long head) {
+        NavigableMap<Long, Long> gaps = new TreeMap<>();
+        NavigableMap<Long, Long> segments = new TreeMap<>();
         long end = head;
         for (SegmentInfo segment : chosen) {
             if (segment.startOffset() > end) {
-                gapEndsByStart.put(end, segment.startOffset());
+                gaps.put(end, segment.startOffset());
             }
             end = segment.endOffset();
+            segments.put(Math.max(head, segment.startOffset()), end);
         }
         return copy -> {
-            Map.Entry<Long, Long> gap = gapEndsByStart.lowerEntry(copy.segment().endOffset());
-            return gap != null && gap.getValue() > copy.segment().startOffset();
+            long from = copy.segment().startOffset();
+            long to = copy.segment().endOffset();
+            return overlaps(gaps, from, to) && !overlaps(segments, from, from) && !overlaps(segments, to, to);
         };
+    }
+
+    /** Returns whether one of the disjoint ranges starts before {@code to} and ends after {@code from}. */
+    private static boolean overlaps(NavigableMap<Long, Long> endsByStart, long from, long to) {
+        Map.Entry<Long, Long> last = endsByStart.lowerEntry(to);
+        return last != null && last.getValue() > from;
     }
 
     private static Collection<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> lastResort) {

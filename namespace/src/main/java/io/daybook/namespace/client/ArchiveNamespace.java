@@ -35,6 +35,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -231,12 +232,20 @@ public final class ArchiveNamespace implements Namespace {
                 .filter(copy -> !copy.own() && copy.segment().lineage().version() > 0)
                 .filter(copy -> isChosen(copy.segment(), stream))
                 .toList();
+        Predicate<ArchiveCatalog.Copy> foreign = ArchiveCatalog.foreignReplacements(info);
         inherited.stream()
-                .filter(ArchiveCatalog.foreignReplacements(info))
+                .filter(foreign)
                 .map(ArchiveCatalog.Copy::segment)
                 .forEach(copy -> onProblem.accept(
                         "stream %s: offsets %d to %d are read from copy %s, which a replaced cluster has rewritten; records may be missing or differ"
                                 .formatted(stream.name(), copy.startOffset(), copy.endOffset() - 1, copy.copy())));
+        copies.stream()
+                .filter(foreign)
+                .map(ArchiveCatalog.Copy::segment)
+                .filter(copy -> copy.endOffset() > stream.endOfEnded())
+                .forEach(copy -> onWarning.accept(
+                        "stream %s: copy %s continues to offset %d, but is not read, because a replaced cluster has rewritten it"
+                                .formatted(stream.name(), copy.copy(), copy.endOffset() - 1)));
         // Without a copy of the current generation, the archive has only the history of the earlier one.
         if (!inherited.isEmpty()
                 && !unnamed.containsKey(stream.id())

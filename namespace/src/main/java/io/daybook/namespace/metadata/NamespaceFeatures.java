@@ -162,8 +162,9 @@ public final class NamespaceFeatures {
     }
 
     /**
-     * Returns whether a user may turn on a feature. An owner without a session has unknown features, so it is waited
-     * for while it has an open segment. Without one, it has no appends in flight, and the janitor never removes it.
+     * Returns whether a user may turn on a feature. The features of an owner without a session are unknown, so the
+     * answer depends on whether it has an open segment. If it has none, it has no appends in flight, and the janitor
+     * never removes it.
      */
     private Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
         StreamOwner owner = stream.owner();
