@@ -198,9 +198,16 @@ final class BackupRestore {
                 });
     }
 
-    /** Accepts a loss of data, and checks that each stream with records is marked as one that may have lost some. */
-    void acceptLoss(List<BookieId> drained) {
-        reconcile(drained, true);
+    /**
+     * Accepts a loss of data, and checks that each stream with records is marked as one that may have lost some.
+     *
+     * @param ifHeld what the operator does before repeating the command, if streams stay held
+     */
+    void acceptLoss(List<BookieId> drained, Runnable ifHeld) {
+        if (reconcile(drained, true).count(LedgerOutcome.HELD) > 0) {
+            ifHeld.run();
+            reconcile(drained, true);
+        }
         for (TrackedStream stream : catalog.streams().values()) {
             StreamRecord stored = cluster.stored(stream);
             if (stored != null && stream.acknowledgedTail() > 0 && !stored.hasShortenedEnd()) {

@@ -75,6 +75,11 @@ final class ClusterArchive {
                         .toList();
     }
 
+    /** Tells a restore where the archive is, after the ledgers with its location have been lost. */
+    void nameLocation() {
+        operator.takeOverArchive(layout);
+    }
+
     void beginRestore() {
         checks.beginRestore();
     }

@@ -51,7 +51,12 @@ final class LossyRestore {
         victims.stream().map(ClusterBookie::node).filter(node -> !node.alive()).forEach(SimNode::restart);
 
         restore.checkFails(drained);
-        restore.acceptLoss(drained);
+        restore.acceptLoss(drained, () -> {
+            if (findsArchive) {
+                throw Invariant.PROGRESS.violation("streams stay held although the loss is accepted");
+            }
+            archive.nameLocation();
+        });
         operator.renameContested();
 
         StreamChecks restarted = new StreamChecks(cluster, catalog, "second checker");

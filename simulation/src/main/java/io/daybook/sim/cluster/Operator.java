@@ -191,12 +191,7 @@ final class Operator {
     /** Runs {@code archive init}, and returns the id of the system stream that has the location. */
     StreamId initArchive(NamespaceLayout layout) {
         MetaStore store = new RetryingMetaStore(client.store());
-        ArchiveSetup setup = new ArchiveSetup(
-                store,
-                layout,
-                cluster.archive().config(),
-                world.node("operator").entropy(),
-                client.loop());
+        ArchiveSetup setup = archiveSetup(store, layout);
         return untilAcknowledged(
                 "create the archive",
                 () -> setup.plan(SimArchive.URI, ArchiveSetup.Mode.KEEP)
@@ -207,6 +202,26 @@ final class Operator {
                             throw new StreamException.Unavailable(
                                     StreamException.Outcome.UNKNOWN, failure.toString(), failure);
                         }));
+    }
+
+    /** Runs {@code archive init --take-over}. All faults must have ended. */
+    void takeOverArchive(NamespaceLayout layout) {
+        // The plan must name the same cluster as initArchive did, and only the bound store detects a restore.
+        ArchiveSetup planner = archiveSetup(new RetryingMetaStore(client.store()), layout);
+        ArchiveSetup setup = archiveSetup(client.store(), layout);
+        untilAcknowledged(
+                "take the archive over",
+                () -> planner.plan(SimArchive.URI, ArchiveSetup.Mode.TAKE_OVER)
+                        .thenCompose(change -> setup.apply(change, client.namespace())));
+    }
+
+    private ArchiveSetup archiveSetup(MetaStore store, NamespaceLayout layout) {
+        return new ArchiveSetup(
+                store,
+                layout,
+                cluster.archive().config(),
+                world.node("operator").entropy(),
+                client.loop());
     }
 
     /** Sets the archive policy of the stream of this name, and of all new streams. */

@@ -218,7 +218,8 @@ public final class ArchiveChecks {
         orphans.addAll(store.keys(ArchiveFormat.STREAMS));
         for (StreamId id : streams.keySet()) {
             StreamMetadata stream = metadata(id);
-            if (stream != null) {
+            // A purged stream still names its last copies, but an object that arrived after the purge stays.
+            if (stream != null && ArchiveState.mayHaveObjects(stream)) {
                 ArchiveState.listedCopies(stream)
                         .forEach(copy ->
                                 store.keys(ArchiveFormat.copyPrefix(id, copy)).forEach(orphans::remove));
