@@ -126,12 +126,8 @@ final class RestoredArchive implements AutoCloseable {
             return reconciliation.apply(StreamCopies.unread(stream.id(), StreamFeature.ARCHIVE.isSetIn(stream), loop));
         }
         if (failure == null) {
-            Promise<StreamCopies> read = archive == null
-                    ? loop.failed(new ObjectStoreException(
-                            ObjectStoreException.Kind.UNAVAILABLE,
-                            "its location is unknown, so run 'daybook archive init' with it",
-                            null))
-                    : StreamCopies.read(archive, stream);
+            Promise<StreamCopies> read =
+                    archive == null ? loop.failed(RestoredLocation.unknown()) : StreamCopies.read(archive, stream);
             return read.thenCompose(copies ->
                             skipLedgerIds(copies.highestLedger()).thenCompose(skipped -> reconciliation.apply(copies)))
                     .recoverWith(

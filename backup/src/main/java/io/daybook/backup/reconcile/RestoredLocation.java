@@ -13,6 +13,7 @@ import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.metadata.RestoreMutations;
+import io.daybook.stream.metadata.SegmentOrigins;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import java.util.List;
@@ -43,14 +44,16 @@ final class RestoredLocation {
 
     /**
      * Stores the location unless this is a dry run, and completes with it, or with the default instance if there is no
-     * archive. Fails with {@link ObjectStoreException} if the location is uncertain.
+     * archive. Fails with {@link ObjectStoreException} if the location is uncertain or lost.
      *
      * @param unlisted the ledgers that no stream lists
      */
     Promise<ArchiveLocation> recover(List<Label> unlisted) {
-        unlisted.stream()
-                .filter(label -> label.origin().getName().equals(LocationLog.STREAM)
-                        && label.origin().getNamespace().equals(layout.root()))
+        List<Label> labels = unlisted.stream()
+                .filter(label -> label.origin().getNamespace().equals(layout.root()))
+                .toList();
+        labels.stream()
+                .filter(label -> label.origin().getName().equals(LocationLog.STREAM))
                 .forEach(label -> ledgers.add(label.ledger()));
         context.probe().clearDoubts();
         return features.archiveLocation()
@@ -63,6 +66,11 @@ final class RestoredLocation {
                                 context.probe().keepDoubts();
                             }
                             ArchiveLocation chosen = choose(stored);
+                            // One such segment proves that there is an archive, in which any stream may have copies.
+                            if (chosen.getUri().isEmpty()
+                                    && labels.stream().map(Label::origin).anyMatch(SegmentOrigins::isArchived)) {
+                                throw unknown();
+                            }
                             return chosen.equals(stored)
                                             || context.options().dryRun()
                                             || (awaitsBookies()
@@ -71,6 +79,14 @@ final class RestoredLocation {
                                     : features.enable(List.of(StreamFeature.ARCHIVE.stored()))
                                             .thenCompose(enabled -> features.setArchiveLocation(stored, chosen));
                         }));
+    }
+
+    /** Returns the failure for an archive that is known to exist, but has no location. */
+    static ObjectStoreException unknown() {
+        return new ObjectStoreException(
+                ObjectStoreException.Kind.UNAVAILABLE,
+                "its location is unknown; start any missing bookies, or run 'daybook archive init LOCATION --take-over' if no other cluster uses the archive",
+                null);
     }
 
     /** The request must also hold if the location turns out to be uncertain. */

@@ -198,16 +198,16 @@ final class BackupRestore {
                 });
     }
 
-    /**
-     * Accepts a loss of data, and checks that each stream with records is marked as one that may have lost some.
-     *
-     * @param ifHeld what the operator does before repeating the command, if streams stay held
-     */
-    void acceptLoss(List<BookieId> drained, Runnable ifHeld) {
-        if (reconcile(drained, true).count(LedgerOutcome.HELD) > 0) {
-            ifHeld.run();
-            reconcile(drained, true);
-        }
+    /** Runs the command with {@code --accept-data-loss}, and returns the reasons for which streams stay held. */
+    List<String> acceptLoss(List<BookieId> drained) {
+        return reconcile(drained, true).outcomes().stream()
+                .filter(row -> row.outcome().equals(LedgerOutcome.HELD))
+                .map(LedgerOutcome::reason)
+                .toList();
+    }
+
+    /** Checks that each stream with records is marked as one that may have lost some. */
+    void checkShortened() {
         for (TrackedStream stream : catalog.streams().values()) {
             StreamRecord stored = cluster.stored(stream);
             if (stored != null && stream.acknowledgedTail() > 0 && !stored.hasShortenedEnd()) {

@@ -20,6 +20,7 @@ import java.util.TreeSet;
  */
 final class LossyRestore {
     private static final Duration FLUSH_TIME = Duration.ofSeconds(30);
+    private static final String LOCATION_ADVICE = "run 'daybook archive init LOCATION --take-over'";
 
     private final SimCluster cluster;
     private final SimWorld world;
@@ -45,18 +46,23 @@ final class LossyRestore {
         catalog.streams().keySet().forEach(name -> before.put(name, streams.describe(name)));
         victims.forEach(ClusterBookie::wipe);
         SortedSet<Long> complete = completeLedgers();
-        boolean findsArchive = complete.containsAll(archive.locationLedgers());
+        boolean hasLocation = complete.containsAll(archive.locationLedgers());
         archive.beginRestore();
         restore.loseAndLoad(Duration.ofSeconds(1));
         victims.stream().map(ClusterBookie::node).filter(node -> !node.alive()).forEach(SimNode::restart);
 
         restore.checkFails(drained);
-        restore.acceptLoss(drained, () -> {
-            if (findsArchive) {
-                throw Invariant.PROGRESS.violation("streams stay held although the loss is accepted");
-            }
+        List<String> holds = restore.acceptLoss(drained);
+        boolean asksForLocation = !hasLocation && holds.stream().anyMatch(reason -> reason.contains(LOCATION_ADVICE));
+        if (asksForLocation) {
             archive.nameLocation();
-        });
+            holds = restore.acceptLoss(drained);
+        }
+        if (!holds.isEmpty()) {
+            throw Invariant.PROGRESS.violation("streams stay held although the loss is accepted: " + holds);
+        }
+        restore.checkShortened();
+        boolean findsArchive = hasLocation || asksForLocation;
         operator.renameContested();
 
         StreamChecks restarted = new StreamChecks(cluster, catalog, "second checker");

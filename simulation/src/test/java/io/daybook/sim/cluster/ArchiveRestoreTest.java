@@ -320,6 +320,31 @@ class ArchiveRestoreTest {
     }
 
     @Test
+    void holdsAllStreamsIfTheLocationIsLostAndOneSegmentShowsAnArchive() {
+        create("before", ArchivePolicy.OFF, 2);
+        create("witness", ArchivePolicy.OFF, 0);
+        Runnable loss = backUp(false);
+        // The archive has no log, as if the bookies had lost it.
+        world.await(setup().init(SimArchive.URI));
+        setPolicy("before", EVICTING);
+        setPolicy("witness", ArchivePolicy.ON);
+        append("witness", 1);
+        awaitEviction("before", 1);
+        loss.run();
+
+        Findings findings = tool.reconcile(accepting(false));
+        assertThat(held(findings)).containsExactlyInAnyOrder("", "before", "witness");
+        assertThat(findings.outcomes())
+                .anySatisfy(row -> assertThat(row.reason()).contains("location is unknown", "LOCATION --take-over"));
+        reconnect();
+        init(ArchiveSetup.Mode.TAKE_OVER);
+        release(PLAIN);
+
+        assertThat(read("before")).containsExactly(0L, 1L);
+        assertThat(read("witness")).containsExactly(0L);
+    }
+
+    @Test
     void holdsStreamsWhileACopyOfTheBucketIsIncomplete() {
         init(ArchiveSetup.Mode.KEEP);
         List<String> names = List.of("absent", "sealed", "behind");
@@ -595,9 +620,13 @@ class ArchiveRestoreTest {
                 && metadata(name).segments().get(0).copy() != null);
     }
 
-    private void init(ArchiveSetup.Mode mode) {
-        ArchiveSetup setup = new ArchiveSetup(
+    private ArchiveSetup setup() {
+        return new ArchiveSetup(
                 client.store(), layout, cluster.archive().config(), application.entropy(), client.loop());
+    }
+
+    private void init(ArchiveSetup.Mode mode) {
+        ArchiveSetup setup = setup();
         world.await(setup.plan(SimArchive.URI, mode).thenCompose(change -> setup.apply(change, client.namespace())));
     }
 

@@ -6,6 +6,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.proto.StreamSettings;
 import io.daybook.stream.record.proto.SegmentOrigin;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,10 +36,17 @@ public final class SegmentOrigins {
      * Returns the stream's configuration without retention, compaction and properties, or null if the origin has none.
      */
     public static @Nullable StreamConfig config(SegmentOrigin origin) {
+        return origin.getSettings().isEmpty() ? null : read(origin, StreamMetadataFormat::config);
+    }
+
+    /** Returns whether the segment was started with archiving on. */
+    public static boolean isArchived(SegmentOrigin origin) {
+        return read(origin, settings -> settings.getArchive().getEnabled());
+    }
+
+    private static <T> T read(SegmentOrigin origin, Function<StreamSettings, T> view) {
         try {
-            return origin.getSettings().isEmpty()
-                    ? null
-                    : StreamMetadataFormat.config(StreamSettings.parseFrom(origin.getSettings()));
+            return view.apply(StreamSettings.parseFrom(origin.getSettings()));
         } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
             throw new StreamException.Corrupt(
                     "cannot parse the settings in a segment of stream " + origin.getName(), malformed);
