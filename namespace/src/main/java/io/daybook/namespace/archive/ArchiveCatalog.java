@@ -21,7 +21,6 @@ import io.daybook.stream.metadata.proto.SegmentState;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -205,9 +204,7 @@ public record ArchiveCatalog(Archive archive) {
         long head = copies.stream().mapToLong(Copy::head).reduce(stream.getHead(), Math::max);
         long end = head;
         long seq = 0;
-        Predicate<Copy> foreign = foreignReplacements(info);
-        Predicate<Copy> fillsGap = fillsGap(choose(copies, head, foreign), head);
-        for (SegmentInfo segment : choose(copies, head, foreign.and(fillsGap.negate()))) {
+        for (SegmentInfo segment : choose(copies, head, foreignReplacements(info))) {
             if (segment.startOffset() > end) {
                 stream.addSegments(SegmentDescriptor.newBuilder()
                         .setSeq(segment.firstSeq() - 1)
@@ -252,55 +249,55 @@ public record ArchiveCatalog(Archive archive) {
                 && !listed.contains(Objects.requireNonNull(copy.segment().copy()));
     }
 
-    /**
-     * Returns a predicate for the copies that have offsets of a gap before a {@code chosen} segment, and that would
-     * open no other gap, because they contain every chosen segment that they overlap.
-     */
-    private static Predicate<Copy> fillsGap(Collection<SegmentInfo> chosen, long head) {
-        NavigableMap<Long, Long> gaps = new TreeMap<>();
-        NavigableMap<Long, Long> segments = new TreeMap<>();
-        long end = head;
-        for (SegmentInfo segment : chosen) {
-            if (segment.startOffset() > end) {
-                gaps.put(end, segment.startOffset());
-            }
-            end = segment.endOffset();
-            segments.put(Math.max(head, segment.startOffset()), end);
-        }
-        return copy -> {
-            long from = copy.segment().startOffset();
-            long to = copy.segment().endOffset();
-            return overlaps(gaps, from, to) && !overlaps(segments, from, from) && !overlaps(segments, to, to);
-        };
-    }
-
-    /** Returns whether one of the disjoint ranges starts before {@code to} and ends after {@code from}. */
-    private static boolean overlaps(NavigableMap<Long, Long> endsByStart, long from, long to) {
-        Map.Entry<Long, Long> last = endsByStart.lowerEntry(to);
-        return last != null && last.getValue() > from;
-    }
-
-    private static Collection<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> lastResort) {
+    private static List<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> foreign) {
         Comparator<Copy> preference = Comparator.comparing(Copy::complete)
-                .thenComparing(copy -> !lastResort.test(copy))
+                .thenComparing(copy -> !foreign.test(copy))
                 .thenComparing(Copy::own)
                 .thenComparingLong(copy -> copy.segment().lineage().version())
                 .thenComparingLong(copy -> copy.segment().epoch())
                 .thenComparingLong(Copy::writtenMillis);
-        NavigableMap<Long, SegmentInfo> chosen = new TreeMap<>();
-        copies.stream()
+        List<Copy> candidates = copies.stream()
+                .filter(copy -> copy.segment().endOffset() > head)
                 .sorted(preference.reversed())
-                .map(Copy::segment)
-                .filter(segment -> segment.endOffset() > head)
-                .forEach(segment -> {
-                    Map.Entry<Long, SegmentInfo> before = chosen.lowerEntry(segment.seq());
-                    Map.Entry<Long, SegmentInfo> after = chosen.ceilingEntry(segment.seq());
-                    if ((before == null || precedes(before.getValue(), segment))
-                            && (after == null || precedes(segment, after.getValue()))) {
-                        chosen.put(segment.seq(), segment);
-                    }
-                });
-        return chosen.values();
+                .toList();
+        NavigableMap<Long, Copy> chosen = new TreeMap<>();
+        for (Copy copy : candidates) {
+            long seq = copy.segment().seq();
+            if (fitsBetween(chosen.lowerEntry(seq), copy.segment(), chosen.ceilingEntry(seq))) {
+                chosen.put(seq, copy);
+            }
+        }
+        candidates.stream().filter(foreign.and(Copy::complete)).forEach(copy -> fillGap(chosen, copy, head));
+        return chosen.values().stream().map(Copy::segment).toList();
+    }
+
+    /**
+     * Replaces the chosen copies in the range of {@code filler}, if that adds offsets before the stream's end and
+     * removes none. A complete copy of the current generation is never replaced.
+     */
+    private static void fillGap(NavigableMap<Long, Copy> chosen, Copy filler, long head) {
+        SegmentInfo range = filler.segment();
+        Map<Long, Copy> replaced = chosen.subMap(range.firstSeq(), true, range.seq(), true);
+        long from = Math.max(head, range.startOffset());
+        long end = chosen.lastEntry().getValue().segment().endOffset();
+        long missing = Math.min(end, range.endOffset()) - from;
+        for (Copy copy : replaced.values()) {
+            long start = Math.max(head, copy.segment().startOffset());
+            if (start < from || copy.segment().endOffset() > range.endOffset() || (copy.own() && copy.complete())) {
+                return;
+            }
+            missing -= copy.complete() ? copy.segment().endOffset() - start : 0;
+        }
+        if (missing > 0 && fitsBetween(chosen.lowerEntry(range.firstSeq()), range, chosen.higherEntry(range.seq()))) {
+            replaced.clear();
+            chosen.put(range.seq(), filler);
+        }
+    }
+
+    private static boolean fitsBetween(
+            Map.@Nullable Entry<Long, Copy> before, SegmentInfo segment, Map.@Nullable Entry<Long, Copy> after) {
+        return (before == null || precedes(before.getValue().segment(), segment))
+                && (after == null || precedes(segment, after.getValue().segment()));
     }
 
     /**
