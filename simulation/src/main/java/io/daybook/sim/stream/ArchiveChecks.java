@@ -151,6 +151,9 @@ public final class ArchiveChecks {
         StreamId id = StreamId.parse(names[1]);
         StreamMetadata stream = metadata(id);
         if (restoring) {
+            if (store.contains(key)) {
+                orphans.add(key);
+            }
             return;
         }
         boolean isInfo = key.equals(ArchiveFormat.infoKey(id));
@@ -215,14 +218,16 @@ public final class ArchiveChecks {
     /** Resumes the checks. Copies that the restore has not listed may stay in the archive. */
     public void endRestore() {
         restoring = false;
+        Set<String> late = Set.copyOf(orphans);
         orphans.addAll(store.keys(ArchiveFormat.STREAMS));
         for (StreamId id : streams.keySet()) {
             StreamMetadata stream = metadata(id);
-            // A purged stream still names its last copies, but an object that arrived after the purge stays.
-            if (stream != null && ArchiveState.mayHaveObjects(stream)) {
-                ArchiveState.listedCopies(stream)
-                        .forEach(copy ->
-                                store.keys(ArchiveFormat.copyPrefix(id, copy)).forEach(orphans::remove));
+            if (stream != null) {
+                // A purged stream still names its last copies, but an object that arrived after the purge stays.
+                ArchiveState.listedCopies(stream).stream()
+                        .flatMap(copy -> store.keys(ArchiveFormat.copyPrefix(id, copy)).stream())
+                        .filter(key -> ArchiveState.mayHaveObjects(stream) || !late.contains(key))
+                        .forEach(orphans::remove);
             }
         }
     }
