@@ -263,6 +263,39 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(tails.newArchiveTurn().budget().used()).isZero();
     }
 
+    @Test
+    void aScanPassesItsTurnOnBetweenReads() {
+        evictForABusyCache(4);
+        Namespace proxy = world.process("proxy");
+        Loop proxyLoop = world.sim.node("proxy").loop("searches");
+        DataSize memory = DataSize.bytes(3 * 8 * ProxyMemory.READER_BYTES);
+        SharedTails tails = new SharedTails(proxy, proxyLoop, ProxyMemory.of(memory, proxyLoop.clock()));
+        MemoryBudget readers = tails.memory().readers();
+        MemoryBudget turns = tails.newArchiveTurn().budget();
+        store.delay(Duration.ofSeconds(2));
+
+        try (SearchReader scan =
+                new SearchReader(world.await(proxy.open("s")), ReaderOptions.DEFAULT, tails, proxyLoop)) {
+            world.await(scan.open(StartPosition.head()));
+            turns.newReservation().resize(turns.capacity() - 1);
+            readers.newReservation().resize(readers.capacity() - readers.used());
+            CompletableFuture<Boolean> competitor =
+                    readers.newReservation().reserve(ProxyMemory.READER_BYTES, ROUND, proxyLoop);
+            assertThat(world.await(scan.next(1, 1)))
+                    .extracting(ReadRecord::offset)
+                    .containsExactly(0L);
+            CompletableFuture<Boolean> nextTurn = turns.newReservation().reserve(1, ROUND, proxyLoop);
+            world.sim.runFor(Duration.ofMillis(100));
+            assertThat(List.of(competitor, nextTurn)).noneMatch(CompletableFuture::isDone);
+
+            CompletableFuture<Records> second = scan.next(1, 1);
+            world.sim.runFor(Duration.ofMillis(100));
+
+            assertThat(nextTurn).isCompletedWithValue(true);
+            assertThat(second).isNotDone();
+        }
+    }
+
     private StreamService startProxy() {
         SimProxies proxies = new SimProxies(world, List.of("proxy"));
         proxies.beReliable();
