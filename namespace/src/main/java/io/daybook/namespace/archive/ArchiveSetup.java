@@ -342,7 +342,7 @@ public final class ArchiveSetup {
                                     }
                                 }))
                         // The workers have used the previous store until now.
-                        .thenCompose(done -> copies.adaptTo(archive, next.getGeneration())));
+                        .thenCompose(done -> copies.adaptTo(archive, next)));
     }
 
     /** A generation that has lost to that of another cluster is removed, because it would stop the winner too. */

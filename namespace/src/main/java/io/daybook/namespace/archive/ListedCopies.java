@@ -17,6 +17,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,22 +58,22 @@ final class ListedCopies {
     }
 
     /** Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. */
-    Promise<SortedSet<String>> adaptTo(Archive archive, String generation) {
-        return compare(archive, generation);
+    Promise<SortedSet<String>> adaptTo(Archive archive, ArchiveLocation location) {
+        return compare(archive, location);
     }
 
-    /** Changes the streams unless {@code generation} is null. */
-    private Promise<SortedSet<String>> compare(@Nullable Archive archive, @Nullable String generation) {
+    /** Changes the streams unless {@code location} is null. */
+    private Promise<SortedSet<String>> compare(@Nullable Archive archive, @Nullable ArchiveLocation location) {
         SortedSet<String> unreadable = new TreeSet<>();
         return forEachStream(stream -> absent(archive, stream).thenCompose(absent -> {
                     absent.stream()
                             .filter(SegmentInfo::evicted)
                             .forEach(segment ->
                                     unreadable.add("segment %d of stream %s".formatted(segment.seq(), stream.name())));
-                    return generation != null
+                    return location != null
                             ? forget(
                                     stream.id(),
-                                    generation,
+                                    location,
                                     absent.stream().map(SegmentInfo::copy).toList())
                             : loop.completed(null);
                 }))
@@ -102,16 +103,16 @@ final class ListedCopies {
                                 .toList());
     }
 
-    private Promise<Void> forget(StreamId stream, String generation, List<String> copies) {
+    private Promise<Void> forget(StreamId stream, ArchiveLocation location, List<String> copies) {
         int count = Math.min(copies.size(), SEGMENTS_PER_WRITE);
         return new StreamMetadataHandle(streams, stream, loop)
                 .change(
-                        ArchiveMutations.forgetCopies(generation, Set.copyOf(copies.subList(0, count))),
+                        ArchiveMutations.forgetCopies(location, Set.copyOf(copies.subList(0, count))),
                         Deadline.after(loop.clock(), METADATA_TIMEOUT),
                         () -> true)
                 .thenCompose(done -> count == copies.size()
                         ? loop.<Void>completed(null)
-                        : forget(stream, generation, copies.subList(count, copies.size())))
+                        : forget(stream, location, copies.subList(count, copies.size())))
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> null);
     }
 

@@ -22,6 +22,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
 import java.time.Duration;
@@ -95,20 +96,22 @@ final class ArchiveTurn {
 
     /** Fails with the first failure of a step. */
     Promise<Void> run() {
-        List<Supplier<Promise<Void>>> steps =
-                List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
         return (plan.hasUnfinishedCopy()
                         ? change(ArchiveMutations.cancelCopy(plan.state().getPendingCopy(), afterGrace()))
                         : loop.<Void>completed(null))
-                .thenCompose(cancelled -> plan.needsStore()
-                        ? archive.checkOwnership()
-                                .thenCompose(owned -> Async.forEachWhile(loop, steps, 1, wanted, this::attempt))
-                        : loop.completed(null))
+                .thenCompose(cancelled ->
+                        plan.needsStore() ? archive.checkOwnership().thenCompose(this::runSteps) : loop.completed(null))
                 .thenCompose(done ->
                         firstFailure != null ? loop.failed(firstFailure) : change(ArchiveMutations.clearFailure()))
                 .thenCompose(done -> plan.isRequestServed()
                         ? change(ArchiveMutations.endRequest(plan.state().getRequestedOffset()))
                         : loop.completed(null));
+    }
+
+    private Promise<Void> runSteps(ArchiveLocation location) {
+        List<Supplier<Promise<Void>>> steps = List.of(
+                () -> writeInfo(location), this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
+        return Async.forEachWhile(loop, steps, 1, wanted, this::attempt);
     }
 
     private Promise<Void> attempt(Supplier<Promise<Void>> step) {
@@ -118,17 +121,21 @@ final class ArchiveTurn {
         });
     }
 
-    private Promise<Void> writeInfo() {
+    /** The {@code info} stays due if the archive is moved or taken over meanwhile. */
+    private Promise<Void> writeInfo(ArchiveLocation location) {
         if (!initial.isInfoDue()) {
             return loop.completed(null);
         }
-        String generation = archive.generation();
-        return archive.write(ArchiveFormat.infoKey(id), initial.info(generation))
+        return archive.write(ArchiveFormat.infoKey(id), initial.info(location.getGeneration()))
                 .thenCompose(done -> archive.checkOwnership())
-                .thenCompose(owned -> owned.getGeneration().equals(generation)
+                .thenCompose(owned -> owned.equals(location)
                         ? change(ArchiveMutations.infoWritten(
-                                generation, initial.infoDigest(), initial.cursorsDigest(), clock.earliestMillis()))
-                        : loop.<Void>completed(null));
+                                initial.stream(),
+                                location,
+                                initial.infoDigest(),
+                                initial.cursorsDigest(),
+                                clock.earliestMillis()))
+                        : change(ArchiveMutations.infoDamaged()));
     }
 
     // ---- copying

@@ -2,8 +2,10 @@ package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
 import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.UpkeepMutations.MaintenanceMutation;
+import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.util.List;
@@ -136,19 +138,26 @@ public final class ArchiveMutations {
      * Follows a change of the store or its generation: the {@code info} is written again, and so are the {@code absent}
      * copies of segments that have their ledgers.
      */
-    public static Mutation forgetCopies(String generation, Set<String> absent) {
+    public static Mutation forgetCopies(ArchiveLocation location, Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
         return change(
                 "forget-copies",
                 current -> state(current).getInfoDigest() != 0
-                        || !state(current).getGeneration().equals(generation)
+                        || !state(current).getGeneration().equals(location.getGeneration())
+                        || state(current).getLocationDigest() != digest(location)
                         || current.segments().stream().anyMatch(affected),
                 (current, next) -> {
                     next.segments.replaceAll(
                             segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
-                    next.changeArchive(archive -> archive.clearInfoDigest().setGeneration(generation));
+                    next.changeArchive(archive -> archive.clearInfoDigest()
+                            .setGeneration(location.getGeneration())
+                            .setLocationDigest(digest(location)));
                 });
+    }
+
+    private static long digest(ArchiveLocation location) {
+        return ProducerSequence.idOf(location.getGeneration() + " " + location.getUri());
     }
 
     /** Removes the {@code deleted} copies from the garbage list. */
@@ -161,13 +170,23 @@ public final class ArchiveMutations {
         });
     }
 
-    public static Mutation infoWritten(String generation, long infoDigest, long cursorsDigest, long nowMillis) {
-        return progress(
-                "archive-info",
-                archive -> archive.setGeneration(generation)
+    /**
+     * Records that the {@code info} is at {@code location}, unless a move or a takeover has reached the stream meanwhile.
+     *
+     * @param source the metadata from which the {@code info} was made
+     */
+    public static Mutation infoWritten(
+            StreamMetadata source, ArchiveLocation location, long infoDigest, long cursorsDigest, long nowMillis) {
+        return progress("archive-info", archive -> {
+            if (archive.getLocationDigest() == state(source).getLocationDigest()
+                    || archive.getLocationDigest() == digest(location)) {
+                archive.setGeneration(location.getGeneration())
+                        .setLocationDigest(digest(location))
                         .setInfoDigest(infoDigest)
                         .setCursorsDigest(cursorsDigest)
-                        .setInfoMs(nowMillis));
+                        .setInfoMs(nowMillis);
+            }
+        });
     }
 
     /** Makes the worker write the {@code info} again. */
