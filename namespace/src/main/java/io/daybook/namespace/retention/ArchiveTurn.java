@@ -248,7 +248,7 @@ final class ArchiveTurn {
     // ---- deletion
 
     private Promise<Void> deleteGarbage() {
-        boolean mayDeleteRecords = initial.isInfoCurrent() || firstFailure == null || plan.mayDeleteWithoutInfo();
+        boolean mayDeleteRecords = plan.state().getInfoDigest() == initial.infoDigest() || plan.mayDeleteWithoutInfo();
         Set<String> deleted = new TreeSet<>();
         List<String> due = initial.toDelete().stream()
                 .filter(garbage -> mayDeleteRecords || garbage.getEndOffset() == 0)
