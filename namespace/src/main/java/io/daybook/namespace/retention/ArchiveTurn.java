@@ -70,6 +70,9 @@ final class ArchiveTurn {
     private ArchivePlan plan;
     private @Nullable Exception firstFailure;
 
+    /** The location at the first step. The turn ends if it changes, because another may have an older info. */
+    private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
+
     /**
      * If a restore may have invalidated {@code plan}, {@code handle} must refuse changes and {@code wanted} must return
      * false.
@@ -108,10 +111,13 @@ final class ArchiveTurn {
                         : loop.completed(null));
     }
 
-    private Promise<Void> runSteps(ArchiveLocation location) {
-        List<Supplier<Promise<Void>>> steps = List.of(
-                () -> writeInfo(location), this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
-        return Async.forEachWhile(loop, steps, 1, wanted, this::attempt);
+    private Promise<Void> runSteps(ArchiveLocation owned) {
+        location = owned;
+        List<Supplier<Promise<Void>>> steps =
+                List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
+        // 'archive init' changes the location before it clears each stream's info digest.
+        return change(ArchiveMutations.forgetInfoUnlessAt(location))
+                .thenCompose(done -> Async.forEachWhile(loop, steps, 1, this::mayContinue, this::attempt));
     }
 
     private Promise<Void> attempt(Supplier<Promise<Void>> step) {
@@ -122,8 +128,9 @@ final class ArchiveTurn {
     }
 
     /** The {@code info} stays due if the archive is moved or taken over meanwhile. */
-    private Promise<Void> writeInfo(ArchiveLocation location) {
-        if (!initial.isInfoDue()) {
+    private Promise<Void> writeInfo() {
+        // This turn may have cleared the digest.
+        if (!initial.isInfoDue() && plan.state().getInfoDigest() != 0) {
             return loop.completed(null);
         }
         return archive.write(ArchiveFormat.infoKey(id), initial.info(location.getGeneration()))
@@ -218,8 +225,8 @@ final class ArchiveTurn {
     private Promise<Void> evict(SegmentInfo segment) {
         ArchivePolicy policy = plan.stream().config().archive();
         return archive.isIntact(id, Objects.requireNonNull(segment.copy()), this::paceVerification)
-                .thenCompose(intact -> archive.checkOwnership()
-                        .thenCompose(owned -> intact
+                .thenCompose(intact -> checkLocation()
+                        .thenCompose(same -> intact
                                 ? change(ArchiveMutations.evict(
                                         segment, policy, plan.config().mutations(), clock.latestMillis()))
                                 : discard(segment)))
@@ -278,22 +285,21 @@ final class ArchiveTurn {
                     return copies.size() < PURGED_COPIES_MAX;
                 })
                 .thenCompose(listed -> copies.isEmpty()
-                        ? archive.deleteAll(List.of(ArchiveFormat.infoKey(id)), wanted)
+                        ? archive.deleteAll(List.of(ArchiveFormat.infoKey(id)), this::mayContinue)
                                 .thenCompose(done -> archive.list(prefix))
                                 .thenCompose(rest -> rest.isEmpty()
-                                        ? archive.checkOwnership()
-                                                .thenCompose(owned -> change(ArchiveMutations.purged()))
+                                        ? checkLocation().thenCompose(same -> change(ArchiveMutations.purged()))
                                         : archive.deleteAll(
                                                 rest.stream()
                                                         .map(ObjectStore.Item::key)
                                                         .toList(),
-                                                wanted))
+                                                this::mayContinue))
                         : forEachInTime(copies, copy -> delete(copy, "the stream was deleted")));
     }
 
     private Promise<Void> delete(String copy, String reason) {
-        return archive.deleteCopy(id, copy, wanted)
-                .thenRun(this::checkWanted)
+        return archive.deleteCopy(id, copy, this::mayContinue)
+                .thenRun(this::checkMayContinue)
                 .thenRun(() -> Deletions.LOG.info(
                         "deleted copy {} of stream {} from the archive: {} stream={}",
                         copy,
@@ -306,22 +312,33 @@ final class ArchiveTurn {
 
     private <T> Promise<Void> forEachInTime(Iterable<T> items, Function<T, Promise<Void>> step) {
         Deadline end = Deadline.after(loop.clock(), STEP_TIME);
-        return Async.forEachWhile(loop, items, 1, () -> wanted.getAsBoolean() && !end.expired(loop.clock()), step);
+        return Async.forEachWhile(loop, items, 1, () -> mayContinue() && !end.expired(loop.clock()), step);
     }
 
     private Promise<Void> pace(long bytes) {
-        return rewrites.pace(bytes).thenRun(this::checkWanted);
+        return rewrites.pace(bytes).thenRun(this::checkMayContinue);
     }
 
     private Promise<Void> paceVerification(long bytes) {
         return pace(bytes / VERIFICATION_DISCOUNT);
     }
 
-    private void checkWanted() {
+    private boolean mayContinue() {
+        return wanted.getAsBoolean() && archive.isAt(location);
+    }
+
+    private Promise<Void> checkLocation() {
+        return archive.checkOwnership().thenRun(this::checkMayContinue);
+    }
+
+    private void checkMayContinue() {
         if (!wanted.getAsBoolean()) {
             throw new StreamException.Closed(
                     StreamException.Outcome.NOT_APPLIED,
                     "the worker has stopped, or has lost its session or the stream");
+        }
+        if (!archive.isAt(location)) {
+            throw StreamException.Invalid.ofConcurrentChange("the archive has just been moved or taken over");
         }
     }
 

@@ -9,12 +9,17 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.sim.SimObjectStore;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.ArchiveGeneration;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedSet;
 import org.junit.jupiter.api.Test;
 
@@ -107,6 +112,53 @@ class ArchiveSetupTest extends ArchiveFixture {
         run(2);
         assertThat(store.keys("")).contains(key(1, "0"));
         assertAllReadable();
+    }
+
+    @Test
+    void writesTheInfoBeforeDeletingIfAMoveHasNotReachedTheStream() {
+        archiveTwoSegments();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        String truncated = key(0, "0");
+        world.await(stream.truncate(StartPosition.offset(3)));
+        world.rewrite(stream.id(), ArchiveMutations.request(tail)::apply);
+        run(1);
+        assertThat(metadata().stored().getArchive().getInfoDigest()).isNotZero();
+        assertThat(store.contains(truncated)).isTrue();
+
+        assertWritesTheInfoFirstAfterAMove(truncated);
+    }
+
+    @Test
+    void writesTheInfoBeforeDeletingIfAMoveInterruptsADeletion() {
+        archiveTwoSegments();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        String index = key(0, ArchiveFormat.INDEX);
+        String truncated = key(1, "0");
+        world.await(stream.truncate(StartPosition.offset(6)));
+        store.delay(Duration.ofMillis(200));
+        runUntilDeleted(store, index);
+
+        assertWritesTheInfoFirstAfterAMove(truncated);
+    }
+
+    /** Changes only the location, as an interrupted {@code archive init} does. */
+    private void assertWritesTheInfoFirstAfterAMove(String truncated) {
+        List<String> changed = new ArrayList<>();
+        other.onChange(changed::add);
+        ArchiveLocation first = location();
+        world.await(features.setArchiveLocation(
+                first, first.toBuilder().setUri(OTHER).build()));
+
+        runUntilDeleted(other, truncated);
+
+        assertThat(changed).first().isEqualTo(ArchiveFormat.infoKey(stream.id()));
+    }
+
+    private void runUntilDeleted(SimObjectStore from, String key) {
+        for (int step = 0; from.contains(key); step++) {
+            assertThat(step).isLessThan(72_000);
+            world.sim.runFor(Duration.ofMillis(100));
+        }
     }
 
     private void archiveTwoSegments() {

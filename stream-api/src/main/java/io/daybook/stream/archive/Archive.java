@@ -132,6 +132,11 @@ public final class Archive implements AutoCloseable {
         return Objects.requireNonNull(location).getGeneration();
     }
 
+    /** Returns whether the next request would use {@code expected}. */
+    public boolean isAt(ArchiveLocation expected) {
+        return location != null && location.equals(expected);
+    }
+
     /** Returns the names of the generations, the newest one last. */
     public Promise<List<String>> generations() {
         return list(ArchiveFormat.GENERATIONS)

@@ -194,6 +194,15 @@ public final class ArchiveMutations {
         return progress("forget-archive-info", ArchiveRecord.Builder::clearInfoDigest);
     }
 
+    /** Makes the worker write the {@code info} again if it is known to be at another location. */
+    public static Mutation forgetInfoUnlessAt(ArchiveLocation location) {
+        return progress("forget-archive-info", archive -> {
+            if (archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location)) {
+                archive.clearInfoDigest();
+            }
+        });
+    }
+
     /** Lets the janitor remove a deleted stream from the trash. */
     public static Mutation purged() {
         return progress("purge-archive", archive -> archive.setPurged(true));
