@@ -7,6 +7,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.ObjectStore;
+import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
@@ -129,8 +130,8 @@ final class ArchiveTurn {
 
     /** The {@code info} stays due if the archive is moved or taken over meanwhile. */
     private Promise<Void> writeInfo() {
-        // This turn may have cleared the digest.
-        if (!initial.isInfoDue() && plan.state().getInfoDigest() != 0) {
+        boolean elsewhere = !ArchiveMutations.forgetInfoUnlessAt(location).done(initial.stream());
+        if (!initial.isInfoDue() && !elsewhere) {
             return loop.completed(null);
         }
         return archive.write(ArchiveFormat.infoKey(id), initial.info(location.getGeneration()))
@@ -338,7 +339,8 @@ final class ArchiveTurn {
                     "the worker has stopped, or has lost its session or the stream");
         }
         if (!archive.isAt(location)) {
-            throw StreamException.Invalid.ofConcurrentChange("the archive has just been moved or taken over");
+            throw new ObjectStoreException(
+                    ObjectStoreException.Kind.UNAVAILABLE, "the archive has just been moved or taken over", null);
         }
     }
 
