@@ -12,6 +12,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
@@ -65,19 +66,34 @@ final class ListedCopies {
     /** Changes the streams unless {@code location} is null. */
     private Promise<SortedSet<String>> compare(@Nullable Archive archive, @Nullable ArchiveLocation location) {
         SortedSet<String> unreadable = new TreeSet<>();
-        return forEachStream(stream -> absent(archive, stream).thenCompose(absent -> {
-                    absent.stream()
-                            .filter(SegmentInfo::evicted)
-                            .forEach(segment ->
-                                    unreadable.add("segment %d of stream %s".formatted(segment.seq(), stream.name())));
-                    return location != null
-                            ? forget(
-                                    stream.id(),
-                                    location,
-                                    absent.stream().map(SegmentInfo::copy).toList())
-                            : loop.completed(null);
-                }))
+        return forEachStream(stream -> fence(stream, location)
+                        .thenCompose(fenced -> absent(archive, fenced))
+                        .thenCompose(absent -> {
+                            absent.stream()
+                                    .filter(SegmentInfo::evicted)
+                                    .forEach(segment -> unreadable.add(
+                                            "segment %d of stream %s".formatted(segment.seq(), stream.name())));
+                            return location != null && !absent.isEmpty()
+                                    ? forget(
+                                            stream.id(),
+                                            location,
+                                            absent.stream()
+                                                    .map(SegmentInfo::copy)
+                                                    .toList())
+                                    : loop.completed(null);
+                        }))
                 .thenApply(done -> unreadable);
+    }
+
+    /**
+     * Records {@code location} in the stream, so that a worker at the previous one can no longer list a copy or evict a
+     * segment. Completes with the metadata to compare.
+     */
+    private Promise<StreamMetadata> fence(StreamMetadata stream, @Nullable ArchiveLocation location) {
+        return location == null
+                ? loop.completed(stream)
+                : change(stream.id(), ArchiveMutations.forgetCopies(location, Set.of()))
+                        .recover(StreamException.Deleted.class, deletedMeanwhile -> stream);
     }
 
     /** A copy is absent only if the stream lists it both before and after the listing. */
@@ -105,15 +121,16 @@ final class ListedCopies {
 
     private Promise<Void> forget(StreamId stream, ArchiveLocation location, List<String> copies) {
         int count = Math.min(copies.size(), SEGMENTS_PER_WRITE);
-        return new StreamMetadataHandle(streams, stream, loop)
-                .change(
-                        ArchiveMutations.forgetCopies(location, Set.copyOf(copies.subList(0, count))),
-                        Deadline.after(loop.clock(), METADATA_TIMEOUT),
-                        () -> true)
+        return change(stream, ArchiveMutations.forgetCopies(location, Set.copyOf(copies.subList(0, count))))
                 .thenCompose(done -> count == copies.size()
                         ? loop.<Void>completed(null)
                         : forget(stream, location, copies.subList(count, copies.size())))
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> null);
+    }
+
+    private Promise<StreamMetadata> change(StreamId stream, Mutation mutation) {
+        return new StreamMetadataHandle(streams, stream, loop)
+                .change(mutation, Deadline.after(loop.clock(), METADATA_TIMEOUT), () -> true);
     }
 
     private static boolean isCompared(StreamMetadata stream) {

@@ -118,7 +118,8 @@ final class ArchiveTurn {
                 List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
         // 'archive init' changes the location before it clears each stream's info digest.
         return change(ArchiveMutations.forgetInfoUnlessAt(location))
-                .thenCompose(done -> Async.forEachWhile(loop, steps, 1, this::mayContinue, this::attempt));
+                .thenCompose(done -> Async.forEachWhile(loop, steps, 1, this::mayContinue, this::attempt))
+                .thenRun(this::checkNotMoved);
     }
 
     private Promise<Void> attempt(Supplier<Promise<Void>> step) {
@@ -178,12 +179,12 @@ final class ArchiveTurn {
             return rewrites.scan(id, this::pace)
                     .forEachEntry(segment, writer::add)
                     .thenCompose(added -> writer.finish(this::paceVerification))
-                    .thenCompose(written -> archive.checkOwnership())
+                    .thenCompose(written -> checkLocation())
                     // The store may have been another one until that check.
                     .thenCompose(owned -> archive.readIndex(id, copy))
                     // A restore would ignore a copy that has begun before a takeover.
                     .thenCompose(index -> index.getGeneration().equals(archive.generation())
-                            ? change(ArchiveMutations.commitCopy(segment, copy))
+                            ? change(ArchiveMutations.commitCopy(segment, copy, location))
                                     .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
                             : loop.<Void>completed(null))
                     .recoverWith(LedgerException.class, failure -> failUnlessRemoved(segment, failure));
@@ -229,7 +230,7 @@ final class ArchiveTurn {
                 .thenCompose(intact -> checkLocation()
                         .thenCompose(same -> intact
                                 ? change(ArchiveMutations.evict(
-                                        segment, policy, plan.config().mutations(), clock.latestMillis()))
+                                        segment, policy, plan.config().mutations(), clock.latestMillis(), location))
                                 : discard(segment)))
                 .thenRun(() -> {
                     if (plan.stream().segments().contains(segment.storedIn(segment.copy(), true))) {
@@ -338,6 +339,10 @@ final class ArchiveTurn {
                     StreamException.Outcome.NOT_APPLIED,
                     "the worker has stopped, or has lost its session or the stream");
         }
+        checkNotMoved();
+    }
+
+    private void checkNotMoved() {
         if (!archive.isAt(location)) {
             throw new ObjectStoreException(
                     ObjectStoreException.Kind.UNAVAILABLE, "the archive has just been moved or taken over", null);

@@ -9,11 +9,15 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.sim.SimObjectStore;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveMutations;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveGeneration;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +25,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ArchiveSetupTest extends ArchiveFixture {
     private static final String OTHER = "/other";
@@ -141,21 +148,119 @@ class ArchiveSetupTest extends ArchiveFixture {
         assertWritesTheInfoFirstAfterAMove(truncated);
     }
 
-    /** Changes only the location, as an interrupted {@code archive init} does. */
+    /** After the index is stored, a turn makes three more requests before it lists the copy. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 4, 6, 8, 10, 12, 14})
+    void listsNoCopyThatAMoveHasLeftBehind(int secondsAfterTheIndex) {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        store.delay(Duration.ofSeconds(4));
+        segments(1);
+        runUntil(() -> store.keys("").stream().anyMatch(key -> key.endsWith(ArchiveFormat.INDEX)));
+        world.sim.runFor(Duration.ofSeconds(secondsAfterTheIndex));
+
+        assertThat(change(OTHER, ArchiveSetup.Mode.KEEP)).isEmpty();
+        run(5);
+
+        assertThat(other.keys("")).contains(key(0, "0"), key(0, ArchiveFormat.INDEX));
+    }
+
+    @Test
+    void listsNoCopyOfWhichOnlyTheIndexHasBeenMoved() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        store.delay(Duration.ofSeconds(4));
+        segments(1);
+        runUntil(() -> store.keys("").stream().anyMatch(key -> key.endsWith(ArchiveFormat.INDEX)));
+        store.keys("").stream().filter(key -> !key.endsWith("/0")).forEach(key -> other.write(key, store.read(key)));
+
+        changeOnlyTheLocation();
+        run(5);
+
+        assertThat(other.keys("")).contains(key(0, "0"), key(0, ArchiveFormat.INDEX));
+    }
+
+    @Test
+    void evictsNoSegmentWhoseCopyAMoveHasLeftBehind() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        segments(2);
+        run(3);
+        other.delay(Duration.ofSeconds(4));
+        ArchiveSetup.Change move = world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP));
+
+        Mutation late = evictionAt(location());
+        assertThat(late.done(metadata())).isFalse();
+
+        Promise<SortedSet<String>> moved = setup.apply(move, namespace);
+        runUntil(() -> location().getUri().equals(OTHER));
+        world.sim.runFor(Duration.ofSeconds(1));
+        assertThat(moved.isDone()).isFalse();
+
+        assertThat(late.done(metadata())).isTrue();
+        assertThat(world.await(moved)).isEmpty();
+        run(5);
+        assertAllReadable();
+    }
+
+    @Test
+    void evictsNothingForALocationThatWasGivenUpAgain() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        segments(2);
+        run(3);
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        changeOnlyTheLocation();
+        Mutation late = evictionAt(location());
+
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+
+        assertThat(late.done(metadata())).isTrue();
+        assertThat(evictionAt(location()).done(metadata())).isFalse();
+    }
+
+    @Test
+    void restartsTheFailureTimeAtANewLocation() {
+        archiveTwoSegments();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        store.unavailable(true);
+        segments(1);
+        run(20);
+        assertThat(metadata().stored().getArchive().getFailingSinceMs()).isNotZero();
+        other.delay(Duration.ofSeconds(1));
+
+        change(OTHER, ArchiveSetup.Mode.KEEP);
+
+        assertThat(metadata().stored().getArchive().getFailingSinceMs()).isZero();
+    }
+
     private void assertWritesTheInfoFirstAfterAMove(String truncated) {
         List<String> changed = new ArrayList<>();
         other.onChange(changed::add);
-        ArchiveLocation first = location();
-        world.await(features.setArchiveLocation(
-                first, first.toBuilder().setUri(OTHER).build()));
+        changeOnlyTheLocation();
 
         runUntilDeleted(other, truncated);
 
         assertThat(changed).first().isEqualTo(ArchiveFormat.infoKey(stream.id()));
     }
 
+    /** Leaves the streams unchanged, as an interrupted {@code archive init} does. */
+    private void changeOnlyTheLocation() {
+        ArchiveLocation first = location();
+        world.await(features.setArchiveLocation(
+                first, first.toBuilder().setUri(OTHER).build()));
+    }
+
+    private Mutation evictionAt(ArchiveLocation verifiedAt) {
+        StreamMetadata current = metadata();
+        return ArchiveMutations.evict(
+                current.segments().get(0), current.config().archive(), new UpkeepMutations(0, 0), 0, verifiedAt);
+    }
+
     private void runUntilDeleted(SimObjectStore from, String key) {
-        for (int step = 0; from.contains(key); step++) {
+        runUntil(() -> !from.contains(key));
+    }
+
+    private void runUntil(BooleanSupplier condition) {
+        for (int step = 0; !condition.getAsBoolean(); step++) {
             assertThat(step).isLessThan(72_000);
             world.sim.runFor(Duration.ofMillis(100));
         }

@@ -7,6 +7,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.UpkeepMutations.MaintenanceMutation;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.ArchiveRecordOrBuilder;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.util.List;
 import java.util.Objects;
@@ -55,8 +56,12 @@ public final class ArchiveMutations {
                 (current, next) -> next.changeArchive(archive -> archive.setPendingCopy(copy)));
     }
 
-    /** Lists the registered copy, which must have been read back. */
-    public static Mutation commitCopy(SegmentInfo segment, String copy) {
+    private static boolean isElsewhere(ArchiveRecordOrBuilder archive, ArchiveLocation location) {
+        return archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location);
+    }
+
+    /** Lists the registered copy, which must have been read back at {@code location}, unless the stream records another location. */
+    public static Mutation commitCopy(SegmentInfo segment, String copy, ArchiveLocation location) {
         Predicate<SegmentInfo> source = each -> each.uses(segment.ledger())
                 && each.copy() == null
                 && each.state() == SegmentInfo.State.CLOSED
@@ -64,6 +69,7 @@ public final class ArchiveMutations {
         return change(
                 "finish-copy",
                 current -> state(current).getPendingCopy().equals(copy)
+                        && !isElsewhere(state(current), location)
                         && current.segments().stream().anyMatch(source),
                 (current, next) -> {
                     next.segments.replaceAll(each -> source.test(each) ? each.storedIn(copy, false) : each);
@@ -122,13 +128,19 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Turns the ledger of a segment into garbage, unless the policy has changed. The copy must just have been read
-     * back.
+     * Turns the ledger of a segment into garbage, unless the policy has changed or the stream records another
+     * location. The copy must just have been read back at {@code location}.
      */
-    public static Mutation evict(SegmentInfo segment, ArchivePolicy policy, UpkeepMutations upkeep, long nowMillis) {
+    public static Mutation evict(
+            SegmentInfo segment,
+            ArchivePolicy policy,
+            UpkeepMutations upkeep,
+            long nowMillis,
+            ArchiveLocation location) {
         return change(
                 "evict",
                 current -> current.config().archive().equals(policy)
+                        && !isElsewhere(state(current), location)
                         && canEvict(current)
                         && evictable(current).contains(segment),
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
@@ -150,6 +162,10 @@ public final class ArchiveMutations {
                 (current, next) -> {
                     next.segments.replaceAll(
                             segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
+                    if (state(current).getLocationDigest() != digest(location)) {
+                        // The failures of the previous store must not permit deletions without an info.
+                        next.changeArchive(archive -> archive.clearFailure().clearFailingSinceMs());
+                    }
                     next.changeArchive(archive -> archive.clearInfoDigest()
                             .setGeneration(location.getGeneration())
                             .setLocationDigest(digest(location)));
@@ -197,7 +213,7 @@ public final class ArchiveMutations {
     /** Makes the worker write the {@code info} again if it is known to be at another location. */
     public static Mutation forgetInfoUnlessAt(ArchiveLocation location) {
         return progress("forget-archive-info", archive -> {
-            if (archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location)) {
+            if (isElsewhere(archive, location)) {
                 archive.clearInfoDigest();
             }
         });
