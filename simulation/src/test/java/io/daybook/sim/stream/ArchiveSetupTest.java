@@ -218,6 +218,22 @@ class ArchiveSetupTest extends ArchiveFixture {
     }
 
     @Test
+    void failsAMoveThatAnotherHasOvertaken() {
+        archiveTwoSegments();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        other.delay(Duration.ofSeconds(4));
+        Promise<SortedSet<String>> slow =
+                setup.apply(world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP)), namespace);
+        runUntil(() -> location().getUri().equals(OTHER));
+        ArchiveLocation moved = location();
+
+        world.await(features.setArchiveLocation(
+                moved, moved.toBuilder().setUri(LOCATION).build()));
+
+        assertThatThrownBy(() -> world.await(slow)).hasMessageContaining("with that location again");
+    }
+
+    @Test
     void restartsTheFailureTimeAtANewLocation() {
         archiveTwoSegments();
         store.keys("").forEach(key -> other.write(key, store.read(key)));

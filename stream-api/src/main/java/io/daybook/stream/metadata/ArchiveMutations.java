@@ -60,7 +60,10 @@ public final class ArchiveMutations {
         return archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location);
     }
 
-    /** Lists the registered copy, which must have been read back at {@code location}, unless the stream records another location. */
+    /**
+     * Lists the registered copy, which must have been read back at {@code location}, unless the stream records another
+     * location.
+     */
     public static Mutation commitCopy(SegmentInfo segment, String copy, ArchiveLocation location) {
         Predicate<SegmentInfo> source = each -> each.uses(segment.ledger())
                 && each.copy() == null
