@@ -342,19 +342,7 @@ public final class ArchiveSetup {
                                     }
                                 }))
                         // The workers have used the previous store until now.
-                        .thenCompose(done -> copies.adaptTo(archive, next))
-                        .thenCompose(unreadable -> checkStillAt(next).thenApply(done -> unreadable)));
-    }
-
-    /** A command that has been overtaken may have recorded its location in streams after the later one. */
-    private Promise<Void> checkStillAt(ArchiveLocation location) {
-        return features.archiveLocation().thenAccept(latest -> {
-            if (!latest.equals(location)) {
-                throw StreamException.Invalid.ofConcurrentChange(
-                        "another command has set the archive to %s meanwhile; run 'daybook archive init' with that location again, to check the copies"
-                                .formatted(latest.getUri()));
-            }
-        });
+                        .thenCompose(done -> copies.adaptTo(archive, next)));
     }
 
     /** A generation that has lost to that of another cluster is removed, because it would stop the winner too. */

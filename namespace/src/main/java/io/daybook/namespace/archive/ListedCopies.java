@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
@@ -42,12 +43,14 @@ final class ListedCopies {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamNodes streams;
+    private final NamespaceFeatures features;
     private final Loop loop;
 
     ListedCopies(MetaStore store, NamespaceLayout layout, Loop loop) {
         this.store = store;
         this.layout = layout;
         this.streams = new StreamNodes(store, layout);
+        this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
     }
 
@@ -58,9 +61,13 @@ final class ListedCopies {
         return compare(archive, null);
     }
 
-    /** Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. */
+    /**
+     * Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. Fails
+     * if {@code location} is no longer that of the namespace.
+     */
     Promise<SortedSet<String>> adaptTo(Archive archive, ArchiveLocation location) {
-        return compare(archive, location);
+        return compare(archive, location)
+                .thenCompose(unreadable -> checkStillAt(location).thenApply(done -> unreadable));
     }
 
     /** Changes the streams unless {@code location} is null. */
@@ -76,7 +83,6 @@ final class ListedCopies {
                             return location != null && !absent.isEmpty()
                                     ? forget(
                                             stream.id(),
-                                            location,
                                             absent.stream()
                                                     .map(SegmentInfo::copy)
                                                     .toList())
@@ -90,10 +96,26 @@ final class ListedCopies {
      * segment. Completes with the metadata to compare.
      */
     private Promise<StreamMetadata> fence(StreamMetadata stream, @Nullable ArchiveLocation location) {
-        return location == null
-                ? loop.completed(stream)
-                : change(stream.id(), ArchiveMutations.forgetCopies(location, Set.of()))
-                        .recover(StreamException.Deleted.class, deletedMeanwhile -> stream);
+        if (location == null) {
+            return loop.completed(stream);
+        }
+        return checkStillAt(location)
+                .thenCompose(done -> change(stream.id(), ArchiveMutations.fence(stream, location)))
+                // The fence of another command has come first.
+                .thenCompose(latest -> isCompared(latest) && ArchiveMutations.isElsewhere(latest, location)
+                        ? fence(latest, location)
+                        : loop.completed(latest))
+                .recover(StreamException.Deleted.class, deletedMeanwhile -> stream);
+    }
+
+    private Promise<Void> checkStillAt(ArchiveLocation location) {
+        return features.archiveLocation().thenAccept(latest -> {
+            if (!latest.equals(location)) {
+                throw StreamException.Invalid.ofConcurrentChange(
+                        "another command has set the archive to %s meanwhile; run 'daybook archive init' with that location again, to check the copies"
+                                .formatted(latest.getUri()));
+            }
+        });
     }
 
     /** A copy is absent only if the stream lists it both before and after the listing. */
@@ -119,12 +141,12 @@ final class ListedCopies {
                                 .toList());
     }
 
-    private Promise<Void> forget(StreamId stream, ArchiveLocation location, List<String> copies) {
+    private Promise<Void> forget(StreamId stream, List<String> copies) {
         int count = Math.min(copies.size(), SEGMENTS_PER_WRITE);
-        return change(stream, ArchiveMutations.forgetCopies(location, Set.copyOf(copies.subList(0, count))))
+        return change(stream, ArchiveMutations.forgetCopies(Set.copyOf(copies.subList(0, count))))
                 .thenCompose(done -> count == copies.size()
                         ? loop.<Void>completed(null)
-                        : forget(stream, location, copies.subList(count, copies.size())))
+                        : forget(stream, copies.subList(count, copies.size())))
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> null);
     }
 

@@ -131,8 +131,7 @@ final class ArchiveTurn {
 
     /** The {@code info} stays due if the archive is moved or taken over meanwhile. */
     private Promise<Void> writeInfo() {
-        boolean elsewhere = !ArchiveMutations.forgetInfoUnlessAt(location).done(initial.stream());
-        if (!initial.isInfoDue() && !elsewhere) {
+        if (!initial.isInfoDue() && !ArchiveMutations.isElsewhere(initial.stream(), location)) {
             return loop.completed(null);
         }
         return archive.write(ArchiveFormat.infoKey(id), initial.info(location.getGeneration()))
@@ -209,7 +208,7 @@ final class ArchiveTurn {
         // A restore learns of the seal from the info once the last ledger is gone.
         boolean sealKnown = plan.stream().state() != StreamMetadata.LifeState.SEALED || plan.isInfoCurrent();
         return forEachInTime(
-                sealKnown ? plan.toEvict() : List.of(),
+                sealKnown && !ArchiveMutations.isElsewhere(plan.stream(), location) ? plan.toEvict() : List.of(),
                 segment -> !plan.toEvict().contains(segment)
                         ? loop.completed(null)
                         : rewrites.<Void>keepingTimes(

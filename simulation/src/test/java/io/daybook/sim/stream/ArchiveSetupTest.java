@@ -9,6 +9,8 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.sim.SimObjectStore;
+import io.daybook.sim.SimObjectStore.Operation;
+import io.daybook.sim.SimWorld;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.archive.ArchiveConfig;
@@ -215,6 +217,69 @@ class ArchiveSetupTest extends ArchiveFixture {
 
         assertThat(late.done(metadata())).isTrue();
         assertThat(evictionAt(location()).done(metadata())).isFalse();
+    }
+
+    /** The worker's last check of the store ends at different points of a move whose requests take 500 ms each. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4, 5, 6, 7, 8, 9, 10, 11, 12, 17})
+    void reportsEverySegmentThatIsEvictedDuringAMove(int halfSecondsIntoTheCheck) {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        segments(2);
+        run(3);
+        ArchiveSetup.Change move = world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP));
+        store.delay(Duration.ofSeconds(8));
+        long gets = store.requests(Operation.GET);
+        setPolicy(EVICTING);
+        // The info, the index and the only block.
+        runUntil(() -> store.requests(Operation.GET) == gets + 3);
+        long lists = store.requests(Operation.LIST);
+        runUntil(() -> store.requests(Operation.LIST) > lists);
+        world.sim.runFor(Duration.ofMillis(500L * halfSecondsIntoTheCheck));
+
+        Promise<SortedSet<String>> moved = setup.apply(move, namespace);
+        // Not runUntil, whose steps are longer than the whole move.
+        while (!location().getUri().equals(OTHER)) {
+            assertThat(moved.isDone()).isFalse();
+        }
+        world.sim.network().latency(SimWorld.METADATA, operator.name(), Duration.ofMillis(500));
+        SortedSet<String> unreadable = world.await(moved);
+        run(5);
+
+        assertThat(metadata().segments().get(0).evicted()).isTrue();
+        assertThat(other.contains(key(0, "0"))).isEqualTo(unreadable.isEmpty());
+    }
+
+    @Test
+    void readsNoCopyBackUntilTheStreamRecordsTheNewLocation() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        segments(2);
+        run(3);
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        other.full(true);
+        changeOnlyTheLocation();
+        setPolicy(EVICTING);
+        run(5);
+        assertThat(other.requests(Operation.GET)).isZero();
+
+        other.heal();
+        run(2);
+        assertThat(metadata().segments().get(0).evicted()).isTrue();
+    }
+
+    @Test
+    void recordsNoLocationThatWasGivenUpAgain() {
+        archiveTwoSegments();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        StreamMetadata source = metadata();
+        changeOnlyTheLocation();
+        List<Mutation> late = List.of(
+                ArchiveMutations.infoWritten(source, location(), 1, 1, 1), ArchiveMutations.fence(source, location()));
+        assertThat(late).noneMatch(mutation -> mutation.done(source));
+
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+
+        assertThat(late).allMatch(mutation -> mutation.done(metadata()));
     }
 
     @Test

@@ -54,7 +54,7 @@ class ArchiveTakeoverTest extends ArchiveFixture {
         ArchiveLocation second = change(uri, mode);
 
         assertThat(stalled.done(metadata())).isTrue();
-        assertThat(ArchiveMutations.infoWritten(before, second, 1, 1, 1).done(metadata()))
+        assertThat(ArchiveMutations.infoWritten(metadata(), second, 1, 1, 1).done(metadata()))
                 .isFalse();
         runUntil(() -> state().getInfoDigest() != 0);
     }

@@ -56,6 +56,11 @@ public final class ArchiveMutations {
                 (current, next) -> next.changeArchive(archive -> archive.setPendingCopy(copy)));
     }
 
+    /** Returns whether the stream records a location other than {@code location}. */
+    public static boolean isElsewhere(StreamMetadata stream, ArchiveLocation location) {
+        return isElsewhere(state(stream), location);
+    }
+
     private static boolean isElsewhere(ArchiveRecordOrBuilder archive, ArchiveLocation location) {
         return archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location);
     }
@@ -72,7 +77,7 @@ public final class ArchiveMutations {
         return change(
                 "finish-copy",
                 current -> state(current).getPendingCopy().equals(copy)
-                        && !isElsewhere(state(current), location)
+                        && !isElsewhere(current, location)
                         && current.segments().stream().anyMatch(source),
                 (current, next) -> {
                     next.segments.replaceAll(each -> source.test(each) ? each.storedIn(copy, false) : each);
@@ -143,36 +148,43 @@ public final class ArchiveMutations {
         return change(
                 "evict",
                 current -> current.config().archive().equals(policy)
-                        && !isElsewhere(state(current), location)
+                        && !isElsewhere(current, location)
                         && canEvict(current)
                         && evictable(current).contains(segment),
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
     }
 
     /**
-     * Follows a change of the store or its generation: the {@code info} is written again, and so are the {@code absent}
-     * copies of segments that have their ledgers.
+     * Records {@code location} and makes the worker write the {@code info} there, unless another fence has followed
+     * {@code source}.
+     *
+     * @param source metadata that was read before {@code location} was last seen to be the namespace's
      */
-    public static Mutation forgetCopies(ArchiveLocation location, Set<String> absent) {
+    public static Mutation fence(StreamMetadata source, ArchiveLocation location) {
+        long epoch = state(source).getLocationEpoch();
+        return change(
+                "fence-archive",
+                current -> state(current).getLocationEpoch() == epoch,
+                (current, next) -> next.changeArchive(archive -> {
+                    if (archive.getLocationDigest() != digest(location)) {
+                        // The failures of the previous store must not permit deletions without an info.
+                        archive.clearFailure().clearFailingSinceMs();
+                    }
+                    archive.clearInfoDigest()
+                            .setGeneration(location.getGeneration())
+                            .setLocationDigest(digest(location))
+                            .setLocationEpoch(epoch + 1);
+                }));
+    }
+
+    /** Makes the worker write the {@code info} again, and the {@code absent} copies of segments that have ledgers. */
+    public static Mutation forgetCopies(Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
-        return change(
-                "forget-copies",
-                current -> state(current).getInfoDigest() != 0
-                        || !state(current).getGeneration().equals(location.getGeneration())
-                        || state(current).getLocationDigest() != digest(location)
-                        || current.segments().stream().anyMatch(affected),
-                (current, next) -> {
-                    next.segments.replaceAll(
-                            segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
-                    if (state(current).getLocationDigest() != digest(location)) {
-                        // The failures of the previous store must not permit deletions without an info.
-                        next.changeArchive(archive -> archive.clearFailure().clearFailingSinceMs());
-                    }
-                    next.changeArchive(archive -> archive.clearInfoDigest()
-                            .setGeneration(location.getGeneration())
-                            .setLocationDigest(digest(location)));
-                });
+        return change("forget-copies", current -> current.segments().stream().anyMatch(affected), (current, next) -> {
+            next.segments.replaceAll(segment -> affected.test(segment) ? segment.storedIn(null, false) : segment);
+            next.changeArchive(ArchiveRecord.Builder::clearInfoDigest);
+        });
     }
 
     private static long digest(ArchiveLocation location) {
@@ -197,8 +209,9 @@ public final class ArchiveMutations {
     public static Mutation infoWritten(
             StreamMetadata source, ArchiveLocation location, long infoDigest, long cursorsDigest, long nowMillis) {
         return progress("archive-info", archive -> {
-            if (archive.getLocationDigest() == state(source).getLocationDigest()
-                    || archive.getLocationDigest() == digest(location)) {
+            if (archive.getLocationEpoch() == state(source).getLocationEpoch()
+                    && (archive.getLocationDigest() == state(source).getLocationDigest()
+                            || archive.getLocationDigest() == digest(location))) {
                 archive.setGeneration(location.getGeneration())
                         .setLocationDigest(digest(location))
                         .setInfoDigest(infoDigest)
