@@ -101,7 +101,7 @@ final class ListedCopies {
         }
         return checkStillAt(location)
                 .thenCompose(done -> change(stream.id(), ArchiveMutations.fence(stream, location)))
-                // The fence of another command has come first.
+                // Retry if another command has fenced the stream with a different location.
                 .thenCompose(latest -> isCompared(latest) && ArchiveMutations.isElsewhere(latest, location)
                         ? fence(latest, location)
                         : loop.completed(latest))

@@ -11,7 +11,6 @@ import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
-import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
@@ -168,6 +167,7 @@ final class ArchiveTurn {
             if (!plan.state().getPendingCopy().equals(copy)) {
                 return loop.completed(null);
             }
+            StreamMetadata before = plan.stream();
             CopyWriter writer = new CopyWriter(
                     archive,
                     id,
@@ -183,7 +183,7 @@ final class ArchiveTurn {
                     .thenCompose(owned -> archive.readIndex(id, copy))
                     // A restore would ignore a copy that has begun before a takeover.
                     .thenCompose(index -> index.getGeneration().equals(archive.generation())
-                            ? change(ArchiveMutations.commitCopy(segment, copy, location))
+                            ? change(ArchiveMutations.commitCopy(before, segment, copy, location))
                                     .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
                             : loop.<Void>completed(null))
                     .recoverWith(LedgerException.class, failure -> failUnlessRemoved(segment, failure));
@@ -224,12 +224,12 @@ final class ArchiveTurn {
     }
 
     private Promise<Void> evict(SegmentInfo segment) {
-        ArchivePolicy policy = plan.stream().config().archive();
+        StreamMetadata before = plan.stream();
         return archive.isIntact(id, Objects.requireNonNull(segment.copy()), this::paceVerification)
                 .thenCompose(intact -> checkLocation()
                         .thenCompose(same -> intact
                                 ? change(ArchiveMutations.evict(
-                                        segment, policy, plan.config().mutations(), clock.latestMillis(), location))
+                                        before, segment, plan.config().mutations(), clock.latestMillis(), location))
                                 : discard(segment)))
                 .thenRun(() -> {
                     if (plan.stream().segments().contains(segment.storedIn(segment.copy(), true))) {

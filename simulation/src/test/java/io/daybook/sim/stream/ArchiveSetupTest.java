@@ -8,6 +8,7 @@ import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
 import io.daybook.sim.SimObjectStore.Operation;
 import io.daybook.sim.SimWorld;
@@ -237,13 +238,7 @@ class ArchiveSetupTest extends ArchiveFixture {
         runUntil(() -> store.requests(Operation.LIST) > lists);
         world.sim.runFor(Duration.ofMillis(500L * halfSecondsIntoTheCheck));
 
-        Promise<SortedSet<String>> moved = setup.apply(move, namespace);
-        // Not runUntil, whose steps are longer than the whole move.
-        while (!location().getUri().equals(OTHER)) {
-            assertThat(moved.isDone()).isFalse();
-        }
-        world.sim.network().latency(SimWorld.METADATA, operator.name(), Duration.ofMillis(500));
-        SortedSet<String> unreadable = world.await(moved);
+        SortedSet<String> unreadable = world.await(applySlowly(move));
         run(5);
 
         assertThat(metadata().segments().get(0).evicted()).isTrue();
@@ -280,6 +275,54 @@ class ArchiveSetupTest extends ArchiveFixture {
         change(LOCATION, ArchiveSetup.Mode.KEEP);
 
         assertThat(late).allMatch(mutation -> mutation.done(metadata()));
+    }
+
+    @Test
+    void evictsNothingThatWasReadBackBeforeAMoveAndAMoveBack() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ofDays(1))));
+        segments(2);
+        run(3);
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        Mutation late = evictionAt(location());
+        assertThat(late.done(metadata())).isFalse();
+
+        change(OTHER, ArchiveSetup.Mode.KEEP);
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+
+        assertThat(late.done(metadata())).isTrue();
+    }
+
+    @Test
+    void fencesAgainIfAnotherCommandHasComeFirst() {
+        archiveTwoSegments();
+        janitor.close();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        ArchiveSetup.Change move = world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP));
+
+        Promise<SortedSet<String>> moved = applySlowly(move);
+        for (int step = 0; step < 200; step++) {
+            world.rewrite(
+                    stream.id(),
+                    current -> ArchiveMutations.fence(current, move.current()).apply(current));
+            world.sim.runFor(Duration.ofMillis(100));
+        }
+
+        assertThat(world.await(moved)).isEmpty();
+        assertThat(ArchiveMutations.isElsewhere(metadata(), move.next())).isFalse();
+    }
+
+    @Test
+    void fencesNoStreamOnceAnotherMoveHasOvertakenIt() {
+        archiveTwoSegments();
+        janitor.close();
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        ArchiveSetup.Change move = world.await(setup.plan(OTHER, ArchiveSetup.Mode.KEEP));
+
+        Promise<SortedSet<String>> moved = applySlowly(move);
+        world.await(features.setArchiveLocation(move.next(), move.current()));
+
+        assertThatThrownBy(() -> world.await(moved)).hasMessageContaining("with that location again");
+        assertThat(ArchiveMutations.isElsewhere(metadata(), move.current())).isFalse();
     }
 
     @Test
@@ -323,6 +366,20 @@ class ArchiveSetupTest extends ArchiveFixture {
         assertThat(changed).first().isEqualTo(ArchiveFormat.infoKey(stream.id()));
     }
 
+    /** Returns once the location has changed. Each further request to the metadata store takes 500 ms. */
+    private Promise<SortedSet<String>> applySlowly(ArchiveSetup.Change move) {
+        SimNode slow = world.sim.node("slow");
+        Promise<SortedSet<String>> moved = new ArchiveSetup(
+                        slow.metaStore(), world.layout(), world.config.archive(), slow.entropy(), slow.loop("tool"))
+                .apply(move, namespace);
+        // The steps of runUntil are longer than the whole move.
+        while (!location().equals(move.next())) {
+            assertThat(moved.isDone()).isFalse();
+        }
+        world.sim.network().latency(SimWorld.METADATA, slow.name(), Duration.ofMillis(500));
+        return moved;
+    }
+
     /** Leaves the streams unchanged, as an interrupted {@code archive init} does. */
     private void changeOnlyTheLocation() {
         ArchiveLocation first = location();
@@ -332,8 +389,7 @@ class ArchiveSetupTest extends ArchiveFixture {
 
     private Mutation evictionAt(ArchiveLocation verifiedAt) {
         StreamMetadata current = metadata();
-        return ArchiveMutations.evict(
-                current.segments().get(0), current.config().archive(), new UpkeepMutations(0, 0), 0, verifiedAt);
+        return ArchiveMutations.evict(current, current.segments().get(0), new UpkeepMutations(0, 0), 0, verifiedAt);
     }
 
     private void runUntilDeleted(SimObjectStore from, String key) {

@@ -1,7 +1,6 @@
 package io.daybook.stream.metadata;
 
 import io.daybook.base.Internal;
-import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.UpkeepMutations.MaintenanceMutation;
@@ -65,11 +64,18 @@ public final class ArchiveMutations {
         return archive.getLocationDigest() != 0 && archive.getLocationDigest() != digest(location);
     }
 
+    private static boolean isFenced(StreamMetadata current, StreamMetadata before, ArchiveLocation location) {
+        return state(current).getLocationEpoch() != state(before).getLocationEpoch() || isElsewhere(current, location);
+    }
+
     /**
-     * Lists the registered copy, which must have been read back at {@code location}, unless the stream records another
-     * location.
+     * Lists the registered copy, unless the stream records another location or a {@link #fence} has followed
+     * {@code before}.
+     *
+     * @param before metadata that was read before the copy was read back at {@code location}
      */
-    public static Mutation commitCopy(SegmentInfo segment, String copy, ArchiveLocation location) {
+    public static Mutation commitCopy(
+            StreamMetadata before, SegmentInfo segment, String copy, ArchiveLocation location) {
         Predicate<SegmentInfo> source = each -> each.uses(segment.ledger())
                 && each.copy() == null
                 && each.state() == SegmentInfo.State.CLOSED
@@ -77,7 +83,7 @@ public final class ArchiveMutations {
         return change(
                 "finish-copy",
                 current -> state(current).getPendingCopy().equals(copy)
-                        && !isElsewhere(current, location)
+                        && !isFenced(current, before, location)
                         && current.segments().stream().anyMatch(source),
                 (current, next) -> {
                     next.segments.replaceAll(each -> source.test(each) ? each.storedIn(copy, false) : each);
@@ -136,19 +142,21 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Turns the ledger of a segment into garbage, unless the policy has changed or the stream records another
-     * location. The copy must just have been read back at {@code location}.
+     * Turns the ledger of a segment into garbage, unless the stream records another location, or a change of the policy
+     * or a {@link #fence} has followed {@code before}.
+     *
+     * @param before metadata that was read just before the copy was read back at {@code location}
      */
     public static Mutation evict(
+            StreamMetadata before,
             SegmentInfo segment,
-            ArchivePolicy policy,
             UpkeepMutations upkeep,
             long nowMillis,
             ArchiveLocation location) {
         return change(
                 "evict",
-                current -> current.config().archive().equals(policy)
-                        && !isElsewhere(current, location)
+                current -> current.config().archive().equals(before.config().archive())
+                        && !isFenced(current, before, location)
                         && canEvict(current)
                         && evictable(current).contains(segment),
                 (current, next) -> next.evict(segment, upkeep.notBefore(segment, nowMillis)));
@@ -177,7 +185,7 @@ public final class ArchiveMutations {
                 }));
     }
 
-    /** Makes the worker write the {@code info} again, and the {@code absent} copies of segments that have ledgers. */
+    /** Makes the worker write the {@code absent} copies of segments that have ledgers again, after a new {@code info}. */
     public static Mutation forgetCopies(Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
@@ -202,9 +210,10 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Records that the {@code info} is at {@code location}, unless a move or a takeover has reached the stream meanwhile.
+     * Records that the {@code info} is at {@code location}, unless a {@link #fence} has followed {@code source}, or
+     * another worker has recorded another location meanwhile.
      *
-     * @param source the metadata from which the {@code info} was made
+     * @param source the metadata from which the {@code info} was made, read before the last check of {@code location}
      */
     public static Mutation infoWritten(
             StreamMetadata source, ArchiveLocation location, long infoDigest, long cursorsDigest, long nowMillis) {
