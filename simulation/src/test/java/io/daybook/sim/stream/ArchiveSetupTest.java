@@ -293,6 +293,25 @@ class ArchiveSetupTest extends ArchiveFixture {
     }
 
     @Test
+    void listsNoCopyThatWasReadBackBeforeAMoveAndAMoveBack() {
+        create(CONFIG);
+        janitor.close();
+        segments(1);
+        store.keys("").forEach(key -> other.write(key, store.read(key)));
+        String copy = ArchiveFormat.newId(operator.entropy());
+        world.rewrite(stream.id(), ArchiveMutations.beginCopy(copy)::apply);
+        StreamMetadata before = metadata();
+        Mutation late = ArchiveMutations.commitCopy(before, before.segments().get(0), copy, location());
+        assertThat(late.done(before)).isFalse();
+
+        change(OTHER, ArchiveSetup.Mode.KEEP);
+        change(LOCATION, ArchiveSetup.Mode.KEEP);
+
+        assertThat(metadata().stored().getArchive().getPendingCopy()).isEqualTo(copy);
+        assertThat(late.done(metadata())).isTrue();
+    }
+
+    @Test
     void fencesAgainIfAnotherCommandHasComeFirst() {
         archiveTwoSegments();
         janitor.close();

@@ -185,7 +185,7 @@ public final class ArchiveMutations {
                 }));
     }
 
-    /** Makes the worker write the {@code absent} copies of segments that have ledgers again, after a new {@code info}. */
+    /** Removes the {@code absent} copies from the segments that have ledgers, so that they are copied again. */
     public static Mutation forgetCopies(Set<String> absent) {
         Predicate<SegmentInfo> affected =
                 segment -> !segment.evicted() && segment.copy() != null && absent.contains(segment.copy());
