@@ -81,17 +81,41 @@ class TopicAdminTest {
     }
 
     @Test
-    void deletingAConfigThatWasNeverSetGivesATableNoAgeLimit() {
+    void deletingAConfigGivesATableNoAgeLimit() {
         run("stream create sized --compact --retention-size 1GiB").assertSucceeded(1);
 
         run("topic config sized --delete-config retention.ms").assertFailed(ExitCode.REFUSED, "deletes keys");
 
         assertThat(daybook.describe("sized").config().retention().ageMax()).isZero();
 
+        run("topic config sized --add-config retention.ms=-1").assertSucceeded(0);
+        run("topic config sized --delete-config retention.ms").assertFailed(ExitCode.REFUSED, "deletes keys");
+
         // A table that has an age limit returns to the default, as in Kafka.
         run("topic config sized --retention-age 365d").assertSucceeded(0);
         run("topic config sized --delete-config retention.ms").assertSucceeded(0);
         assertThat(daybook.describe("sized").config().retention().ageMax()).isEqualTo(WEEK.ageMax());
+    }
+
+    @Test
+    void aSuspendedRetentionGainsNoAgeLimit() {
+        run("stream create paused --compact --retention-size 1GiB").assertSucceeded(1);
+        run("topic config paused --add-config cleanup.policy=compact").assertSucceeded(0);
+
+        run("topic config paused --delete-config retention.ms").assertFailed(ExitCode.REFUSED, "deletes keys");
+        run("topic config paused --add-config cleanup.policy=compact,delete").assertSucceeded(0);
+
+        assertThat(daybook.describe("paused").config().retention()).isEqualTo(Retention.of(DataSize.parse("1GiB")));
+    }
+
+    @Test
+    void aTableThatKafkaClientsHaveConfiguredReturnsToTheDefaultAge() {
+        run("topic create windowed --add-config cleanup.policy=compact,delete --add-config retention.ms=-1")
+                .assertSucceeded(0);
+
+        run("topic config windowed --delete-config retention.ms").assertSucceeded(0);
+
+        assertThat(daybook.describe("windowed").config().retention()).isEqualTo(WEEK);
     }
 
     @Test

@@ -105,25 +105,41 @@ public final class TopicChange {
     }
 
     /**
-     * A table that has only a size limit must not get the default age limit from the deletion of a config that was never
-     * set. In Kafka, such a deletion changes nothing.
+     * A table that has only one retention limit must not get the other one from the defaults, because a request resets
+     * that config. The limit may be suspended now, and apply once {@code delete} returns to the cleanup policy.
+     *
+     * <p>As in Kafka, the reset succeeds if Kafka clients have set both the config and the cleanup policy.
      */
     private void checkKeepsKeys(TopicConfig first, TopicConfig current, TopicConfig next) {
-        if (!current.stream().compaction().enabled() || next.describedCleanup() != Cleanup.COMPACT_AND_DELETE) {
+        boolean limited =
+                next.cleanup().deletes() || current.stream().retention().limited();
+        if (!current.stream().compaction().enabled() || !next.describedCleanup().compacts() || !limited) {
             return;
         }
-        for (Edit edit : edits) {
-            if (edit.operation() != OpType.DELETE || !TopicSettingTable.contains(edit.name())) {
-                continue;
-            }
-            TopicSetting setting = TopicSettingTable.named(edit.name());
-            if (!isSetByKafkaClient(setting, first, current)
-                    && TopicSettingTable.addsRetention(setting, current, next)) {
+        TopicSetting policy = TopicSettingTable.named(TopicSettingTable.CLEANUP_POLICY);
+        boolean kafkaPolicy = sets(policy) || isSetByKafkaClient(policy, first, current);
+        for (TopicSetting setting : TopicSettingTable.all()) {
+            if (resets(setting)
+                    && TopicSettingTable.addsRetention(setting, current, next)
+                    && !(isSetByKafkaClient(setting, first, current)
+                            && (kafkaPolicy || !next.cleanup().deletes()))) {
                 throw new StreamException.Invalid(
-                        "deleting %s would give the table the default limit of %s, which deletes keys; set it to the value that you want"
-                                .formatted(setting.name(), setting.getter().apply(next)));
+                        "%s %s would give the table the default limit of %s, which deletes keys; set it to the value that you want"
+                                .formatted(
+                                        resetsOthers ? "omitting" : "deleting",
+                                        setting.name(),
+                                        setting.getter().apply(next)));
             }
         }
+    }
+
+    private boolean sets(TopicSetting setting) {
+        return edits.stream().anyMatch(edit -> edit.name().equals(setting.name()) && edit.operation() != OpType.DELETE);
+    }
+
+    private boolean resets(TopicSetting setting) {
+        return !sets(setting)
+                && (resetsOthers || edits.stream().anyMatch(edit -> edit.name().equals(setting.name())));
     }
 
     /**
