@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.daybook.proxy.http.RecordJson;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamException.Invalid;
@@ -34,6 +35,8 @@ final class JsonLineParser {
 
     /** Whether the input has had the field {@code text}, which suggests that its values are in base64. */
     private boolean sawText;
+
+    private boolean warnedOfTxid;
 
     private final TxidMode txids;
 
@@ -93,7 +96,7 @@ final class JsonLineParser {
         if (!field.endsWith(BASE64_SUFFIX) && token != JsonToken.VALUE_STRING && token != JsonToken.VALUE_NULL) {
             throw new Invalid(
                     "'%1$s' must be a string or null, not %2$s; to store its JSON, convert the input with jq -c '.%1$s |= tojson'"
-                            .formatted(field, describe(token)));
+                            .formatted(field, RecordJson.describe(token)));
         }
         byte[] value = bytes(json, field);
         if (value != null && field.equals("value") && sawText) {
@@ -145,6 +148,11 @@ final class JsonLineParser {
     private long txid(JsonParser json) throws IOException {
         if (txids == TxidMode.TIMESTAMP) {
             requireNumber(json, "txid");
+            if (!warnedOfTxid) {
+                warnedOfTxid = true;
+                System.err.println(
+                        "warning: the txids of the input are not stored, because this stream uses timestamps as txids; to keep them, append to a stream that was created with --txid-mode application");
+            }
             return LogRecord.NO_TXID;
         }
         long txid = wholeNumber(json);
@@ -246,22 +254,9 @@ final class JsonLineParser {
 
     private static void require(JsonParser json, JsonToken expected, String subject, String form) {
         if (json.currentToken() != expected) {
-            throw new Invalid("%s must be %s, not %s".formatted(subject, form, describe(json.currentToken())));
+            throw new Invalid(
+                    "%s must be %s, not %s".formatted(subject, form, RecordJson.describe(json.currentToken())));
         }
-    }
-
-    private static String describe(@Nullable JsonToken token) {
-        if (token == null) {
-            return "nothing";
-        }
-        return switch (token) {
-            case START_OBJECT -> "an object";
-            case START_ARRAY -> "an array";
-            case VALUE_STRING -> "a string";
-            case VALUE_NULL -> "null";
-            case VALUE_TRUE, VALUE_FALSE -> "a boolean";
-            default -> "a number";
-        };
     }
 
     /**

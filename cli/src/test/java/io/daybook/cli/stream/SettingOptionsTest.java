@@ -164,6 +164,15 @@ class SettingOptionsTest {
         assertThat(settings("numbered")).contains("lastTxid 42");
     }
 
+    @Test
+    void warnsOnceThatAStreamReplacesTheTxidsOfTheInput() {
+        CommandOutcome append = CommandOutcome.daybook(
+                "{\"value\":\"a\",\"txid\":42}\n{\"value\":\"b\",\"txid\":43}".getBytes(UTF_8),
+                ("stream append timed --create --format json --metadata " + cluster.uri()).split(" ", -1));
+
+        assertThat(append.assertSucceeded(2).err()).containsOnlyOnce("--txid-mode application");
+    }
+
     private static List<String> settings(String stream) {
         return run("stream info " + stream).lines().stream()
                 .map(line -> line.replaceAll(" +", " "))

@@ -185,15 +185,8 @@ final class JsonInput {
 
     private void requireType(boolean matches, String what, String expected) {
         if (!matches) {
-            String actual = switch (parser.currentToken()) {
-                case START_OBJECT -> "an object";
-                case START_ARRAY -> "an array";
-                case VALUE_STRING -> "a string";
-                case VALUE_NULL -> "null";
-                case VALUE_TRUE, VALUE_FALSE -> "a boolean";
-                default -> "a number";
-            };
-            throw new StreamException.Invalid("%s must be %s, not %s".formatted(what, expected, actual));
+            throw new StreamException.Invalid(
+                    "%s must be %s, not %s".formatted(what, expected, RecordJson.describe(parser.currentToken())));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.daybook.proxy.http;
 import static io.daybook.proxy.http.JsonInput.require;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonToken;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
@@ -203,5 +204,20 @@ public final class RecordJson {
             throw new StreamException.Invalid("the fields %s differ; send only one of them".formatted(fields));
         }
         return bytes;
+    }
+
+    /** Names the type of a JSON value for an error message, such as "an array". */
+    public static String describe(@Nullable JsonToken token) {
+        if (token == null) {
+            return "nothing";
+        }
+        return switch (token) {
+            case START_OBJECT -> "an object";
+            case START_ARRAY -> "an array";
+            case VALUE_STRING -> "a string";
+            case VALUE_NULL -> "null";
+            case VALUE_TRUE, VALUE_FALSE -> "a boolean";
+            default -> "a number";
+        };
     }
 }
