@@ -30,7 +30,7 @@ import picocli.CommandLine.Command;
         name = "compact",
         description = {
             "Compacts a stream up to its current tail, and waits for the result. Compaction must be on, and its minimum lag still applies.",
-            "A proxy or janitor does the work, and continues if this command is interrupted. Exits with 5 if none is running, and with 1 if a pass fails, or the archiving that it needs."
+            "A proxy or janitor does the work, and continues if this command is interrupted. Exits with 5 if none is running, and with 1 if a pass fails, or the archiving or recovery that it needs."
         },
         footer = {"", "Example: daybook stream compact prices"})
 final class StreamCompact extends StreamCommand.SingleStreamCommand {
@@ -38,6 +38,9 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
 
     /** After this many polls without progress, the command says what it may be waiting for. */
     private static final int STALLED_POLLS = 120;
+
+    /** Five minutes, which is several times as long as a janitor takes to recover the segment of a dead writer. */
+    static final int OPEN_SEGMENT_POLLS_MAX = 1_200;
 
     private @Nullable Connection direct;
 
@@ -116,8 +119,23 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
                     System.err.println(
                             "still waiting; the janitor may be busy with another stream, and 'daybook cluster status' shows whether one is running");
                 }
+                checkSegmentCloses(info, tail, stalledPolls);
                 percent = status.passPercent();
                 progress.reach(status.cleanOffset() < tail ? percent : 100);
+            }
+        }
+    }
+
+    /** Fails the command if the pass has waited too long for the open segment. */
+    static void checkSegmentCloses(StreamInfo info, long tail, int stalledPolls) {
+        for (StreamInfo.Segment segment : info.segments()) {
+            if (stalledPolls >= OPEN_SEGMENT_POLLS_MAX
+                    && segment.state().equals("OPEN")
+                    && segment.startOffset() < tail) {
+                throw new CommandFailure(
+                        ExitCode.FAILED,
+                        "cannot compact stream %s: neither its writer nor a janitor has closed segment %d; the request stays, and 'daybook cluster status' has the cause and the remedy"
+                                .formatted(info.name(), segment.sequence()));
             }
         }
     }

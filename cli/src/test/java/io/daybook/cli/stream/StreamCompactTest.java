@@ -2,6 +2,7 @@ package io.daybook.cli.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Awaiting;
@@ -191,6 +192,21 @@ class StreamCompactTest {
 
         assertThat(printed("stream compact wide")).contains("cleanOffset  40");
         assertThat(printed("stream read wide")).hasSize(20).startsWith("20");
+    }
+
+    @Test
+    void endsTheWaitForASegmentThatStaysOpen() {
+        StreamInfo s = daybook.describe("s");
+        List<StreamInfo.Segment> open = List.of(new StreamInfo.Segment(3, 9, "OPEN", 5, 5, 0));
+        StreamInfo info = new StreamInfo(s.name(), s.id(), s.config(), 0, 0, null, false, 0, 8, open, null, null);
+        int limit = StreamCompact.OPEN_SEGMENT_POLLS_MAX;
+
+        StreamCompact.checkSegmentCloses(info, 8, limit - 1);
+        // A request does not wait for a segment that was opened after it.
+        StreamCompact.checkSegmentCloses(info, 5, limit);
+
+        assertThatThrownBy(() -> StreamCompact.checkSegmentCloses(info, 8, limit))
+                .hasMessageContainingAll("segment 3", "cluster status");
     }
 
     @Test

@@ -1,7 +1,6 @@
 package io.daybook.namespace.retention;
 
 import io.daybook.stream.CompactionPolicy;
-import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -32,10 +31,7 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
                         || (!lagMin.isZero() && reachesAge(segment, lagMin) > nowMillis)) {
                     break;
                 }
-                if (stream.config().archive().enabled()
-                        && segment.copy() == null
-                        && ArchiveState.isRetained(stream, segment)) {
-                    // The archive would otherwise lack both the old and the new value of a key.
+                if (CompactionState.awaitsCopy(stream, segment)) {
                     return new CompactionPlan(stream, nowMillis, limit, true);
                 }
                 limit = segment.endOffset();

@@ -98,9 +98,18 @@ public final class CompactionState {
             return state.getFailure();
         }
         boolean awaitsCopy = state.getRequestedOffset() > 0
-                && stream.config().archive().enabled()
-                && !ArchiveState.uncopied(stream).isEmpty();
+                && stream.segments().stream().anyMatch(segment -> awaitsCopy(stream, segment));
         return awaitsCopy && ArchiveState.failsRepeatedly(stream) ? archiveObstacle(stream) : null;
+    }
+
+    /**
+     * Returns whether a pass must stop before a closed segment until it is archived. The archive would otherwise lack
+     * both the old and the new value of a key.
+     */
+    public static boolean awaitsCopy(StreamMetadata stream, SegmentInfo segment) {
+        return stream.config().archive().enabled()
+                && segment.copy() == null
+                && ArchiveState.isRetained(stream, segment);
     }
 
     /** Explains that the last failure of the archive keeps a pass from starting. */
