@@ -162,7 +162,7 @@ final class Remedies {
 
     /**
      * Returns the settings to repeat. A command on a bookie's machine connects with the bookie's certificate, which a
-     * client command uses only if it is told to.
+     * client command uses only with explicit settings.
      */
     private Map<String, String> clientSettings(Map<String, String> given, List<ConfigSetting> effective) {
         boolean asBookie = invoked.commandSpec().findOption("--journal") != null

@@ -34,8 +34,10 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.proxy.server.ServerTls;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.StandaloneServer;
@@ -242,6 +244,18 @@ final class CompanyCertificatesTest {
             assertThatThrownBy(() -> stranger.openWriter("secret").join())
                     .hasMessageContainingAll("denied access", "bookie.access.rules")
                     .hasMessageNotContaining("force-close");
+            assertThatThrownBy(() -> stranger.forceClose("secret", 1).join())
+                    .hasCauseInstanceOf(StreamException.Denied.class)
+                    .hasMessageContainingAll("may be intact", "bookie.access.rules");
+            assertThat(owner.describe("secret").join().segments().get(0).state())
+                    .isEqualTo("CLOSED");
+            try (StreamReader reader = stranger.open("secret")
+                    .thenCompose(stream -> stream.openReader(StartPosition.head()))
+                    .join()) {
+                assertThatThrownBy(() ->
+                                reader.next(1, 1024, Duration.ofSeconds(30)).join())
+                        .hasMessageContainingAll("denied access", "bookie.access.rules");
+            }
         }
     }
 

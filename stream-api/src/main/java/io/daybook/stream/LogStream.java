@@ -269,7 +269,8 @@ public interface LogStream {
      * of that segment are lost.
      *
      * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment
-     * @return a future with the description after the change
+     * @return a future with the description after the change. It fails with {@link StreamException.Denied} if a bookie
+     *     of the segment denies access, and with {@link StreamException.Invalid} if the archive has an intact copy.
      */
     default CompletableFuture<StreamInfo> forceClose(long sequence) {
         return unsupported("force-close segments");

@@ -17,24 +17,17 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.metadata.StreamNodes;
-import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.ReaderOptions;
-import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.writer.TailCheck;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,10 +41,6 @@ import picocli.CommandLine.Parameters;
                 "Checks a stream's metadata against its ledgers, and against the archive for evicted segments. It also reads the data that the next writer needs to open the stream. Exits with 7 if it finds a problem.",
         footer = {"", "Example: daybook stream check numbers --records"})
 final class StreamCheck extends ConnectedCommand {
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-    private static final Set<StreamException.Code> DAMAGE_CODES =
-            Set.of(StreamException.Code.CORRUPT, StreamException.Code.DATA_LOSS);
-
     @Mixin
     private final NamespaceOptions namespace = new NamespaceOptions();
 
@@ -85,7 +74,13 @@ final class StreamCheck extends ConnectedCommand {
             }
             boolean readable = problems.isEmpty();
             if (readable) {
-                read = records ? read(stream, info, problems) : 0;
+                if (records) {
+                    RecordScan scan = RecordScan.of(stream, StartPosition.headOf(stream.id()), info.tail());
+                    read = scan.records();
+                    if (scan.damage() != null) {
+                        problems.add(scan.damage());
+                    }
+                }
                 problems.addAll(TailCheck.run(
                                 readMetadata(stream, nodes, connection.loop()),
                                 connection.ledgers(),
@@ -168,34 +163,5 @@ final class StreamCheck extends ConnectedCommand {
             throw new CommandFailure(ExitCode.NOT_FOUND, "stream %s was deleted during the check".formatted(name));
         }
         return found.value();
-    }
-
-    /** Reads the records up to the first damaged or lost one, and returns their number. */
-    private long read(LogStream stream, StreamInfo info, List<String> problems) {
-        long count = 0;
-        try (StreamReader reader = stream.openReader(
-                        StartPosition.headOf(stream.id()), ReaderOptions.skipping(Gap.Reason.REMOVED))
-                .join()) {
-            while (reader.offset() < info.tail()) {
-                Records batch;
-                try {
-                    batch = reader.next(10_000, 4 << 20, READ_TIMEOUT).join();
-                } catch (CompletionException failure) {
-                    if (Futures.cause(failure) instanceof StreamException broken
-                            && DAMAGE_CODES.contains(broken.code())) {
-                        problems.add(String.valueOf(broken.getMessage()));
-                        break;
-                    }
-                    throw failure;
-                }
-                if (batch.isEmpty() && batch.gaps().isEmpty()) {
-                    throw new CommandFailure(
-                            ExitCode.UNAVAILABLE,
-                            "offset %d could not be read in %d s".formatted(reader.offset(), READ_TIMEOUT.toSeconds()));
-                }
-                count += batch.records().size();
-            }
-        }
-        return count;
     }
 }

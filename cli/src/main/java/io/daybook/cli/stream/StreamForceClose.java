@@ -1,6 +1,8 @@
 package io.daybook.cli.stream;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.metadata.Versioned;
@@ -8,9 +10,13 @@ import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,8 +26,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "force-close",
         description =
-                "Abandons a segment whose bookies are permanently lost, so that the stream can be written again. The segment's records are lost, and readers are notified of the gap. A segment with an intact copy in the archive is refused.",
-        footer = {"", "Example: daybook stream force-close numbers --segment 7 --yes"})
+                "Abandons a segment whose bookies are permanently lost, so that the stream can be written again. The segment's records are lost, and readers are notified of the gap. Without --yes, the command reads the segment and reports what is readable. It refuses if the archive has an intact copy, or a bookie denies access.",
+        footer = {"", "Example: daybook stream force-close numbers --segment 7 --dry-run"})
 final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     @Option(
             names = "--segment",
@@ -47,11 +53,39 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
         if (confirm.isDryRun()) {
             checkNoIntactCopy(stream);
         }
+        if (!confirm.isConfirmed()) {
+            printWhatIsReadable(stream);
+        }
         if (confirm.proceed("abandon segment %d of stream %s and its records".formatted(segment, name()))) {
             stream.forceClose(segment).join();
         }
         printStream(stream.describe().join());
         return ExitCode.OK;
+    }
+
+    /** Reads the segment, so that the operator notices a wrong segment number, or bookies that have returned. */
+    private void printWhatIsReadable(LogStream stream) {
+        try {
+            StreamInfo info = stream.describe().join();
+            for (StreamInfo.Segment found : info.segments()) {
+                if (found.sequence() == segment && Set.of("OPEN", "CLOSED").contains(found.state())) {
+                    RecordScan scan = RecordScan.of(
+                            stream,
+                            StartPosition.offset(Math.max(info.head(), found.startOffset())),
+                            found.state().equals("OPEN") ? info.tail() : found.endOffset());
+                    System.err.println(
+                            scan.damage() == null
+                                    ? "warning: all %,d known records of segment %d can be read; do not abandon it unless an error has named it"
+                                            .formatted(scan.records(), segment)
+                                    : "%,d records of segment %d can be read and saved; then %s"
+                                            .formatted(scan.records(), segment, scan.damage()));
+                }
+            }
+        } catch (CommandFailure | CompletionException unreadable) {
+            System.err.printf(
+                    "segment %d cannot be read now: %s%n",
+                    segment, Futures.cause(unreadable).getMessage());
+        }
     }
 
     private void checkNoIntactCopy(LogStream stream) {

@@ -230,6 +230,8 @@ class StreamCommandsTest {
                             .err())
                     .contains("stream holed, owner", "live writer");
         }
+        assertThat(run("force-close", "holed", "--segment", "1", "--dry-run").err())
+                .contains("all 2 known records of segment 1 can be read");
         run("force-close", "holed", "--segment", "2", "--yes").assertSucceeded(0);
 
         CommandOutcome read = run("read", "holed");
@@ -381,6 +383,10 @@ class StreamCommandsTest {
         CommandOutcome found = run("check", "broken");
         assertThat(found.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(found.text()).contains("ledger %s of segment %s".formatted(segment.group(2), segment.group(1)));
+        assertThat(run("force-close", "broken", "--segment", segment.group(1), "--dry-run")
+                        .err())
+                .contains("no longer exists", "would abandon")
+                .doesNotContain("warning");
         run("force-close", "broken", "--segment", "77", "--yes").assertFailed(ExitCode.NOT_FOUND, "77");
         assertThat(run("force-close", "broken", "--segment", segment.group(1), "--yes")
                         .assertSucceeded(0)

@@ -551,7 +551,7 @@ final class ReplicaReader {
     static LedgerException.Unauthorized denial(BookieId bookie, LedgerId ledger) {
         return new LedgerException.Unauthorized(
                 LedgerException.Outcome.NOT_APPLIED,
-                "bookie %s denied access to ledger %s; give this client the role 'read' in bookie.access.rules, under the identity that the bookie logs"
+                "bookie %s denied access to ledger %s; give this client the role 'read' in bookie.access.rules, under the identity that the bookie logs; a writer of streams also needs 'write' and 'recover'"
                         .formatted(bookie, ledger));
     }
 }

@@ -31,7 +31,7 @@ enum Evidence {
         return status == Status.UNAUTHORIZED
                 ? new LedgerException.Unauthorized(
                         Outcome.NOT_APPLIED,
-                        "%s denied access to ledger %s: use the password it was created with; if the bookie authenticates clients, its log says whether this client lacks an identity or a role"
+                        "%s denied access to ledger %s; give this client the role 'recover' in bookie.access.rules, under the identity that the bookie logs, or use the password that the ledger was created with"
                                 .formatted(bookie, ledger))
                 : new LedgerException.ProtocolBroken(
                         Outcome.NOT_APPLIED,

@@ -87,7 +87,7 @@ public final class WriterFailure {
             case UNAUTHORIZED ->
                 new LedgerException.Unauthorized(
                         outcome,
-                        "%s denied access to ledger %s: use the password it was created with; if the bookie authenticates clients, its log says whether this client lacks an identity or a role"
+                        "%s denied access to ledger %s; give this client the role 'write' in bookie.access.rules, under the identity that the bookie logs, or use the password that the ledger was created with"
                                 .formatted(bookie, ledger));
             default ->
                 new LedgerException.ProtocolBroken(

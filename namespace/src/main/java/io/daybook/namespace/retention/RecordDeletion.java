@@ -13,6 +13,8 @@ import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerEntries;
+import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.metadata.ClusterClock;
@@ -141,8 +143,9 @@ public final class RecordDeletion {
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
-                .thenCompose(before ->
-                        checkNoIntactCopy(before, seq, streams.archive(), loop).thenApply(checked -> before))
+                .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
+                        .thenCompose(checked -> checkNotDenied(before, seq))
+                        .thenApply(checked -> before))
                 .thenCompose(before -> handle.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
                         .thenCompose(after -> {
@@ -196,6 +199,33 @@ public final class RecordDeletion {
                                 "segment %d of stream %s is not lost, because the archive has an intact copy; to delete its records, truncate the stream"
                                         .formatted(seq, stream.name()));
                     }
+                });
+    }
+
+    /**
+     * Fails with Denied if a bookie of the segment denies this client access. To such a client, an intact segment looks
+     * like a lost one, and it could not fence the segment's writer.
+     */
+    private Promise<Void> checkNotDenied(StreamMetadata stream, long seq) {
+        SegmentInfo segment = stream.segment(seq);
+        if (segment == null || segment.evicted() || segment.state() == SegmentInfo.State.LOST) {
+            return loop.completed(null);
+        }
+        Promise<Void> read = loop.adopt(ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
+                .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(0, 0))
+                        .thenAccept(LedgerEntries::close)
+                        .whenComplete((done, failure) -> reader.close()));
+        return Async.withTimeout(loop, FENCE_TIMEOUT, "reading ledger " + segment.ledger(), read)
+                .recover(Exception.class, failure -> {
+                    if (failure.getCause() instanceof LedgerException.Unauthorized denial) {
+                        throw new StreamException.Denied(
+                                Outcome.NOT_APPLIED,
+                                "segment %d of stream %s may be intact, and was not abandoned: %s"
+                                        .formatted(seq, stream.name(), denial.getMessage()));
+                    }
+                    // Any other failure is expected of a lost segment.
+                    LOG.debug("{} is unreadable: {} stream={}", segment, failure.getMessage(), stream.id());
+                    return null;
                 });
     }
 

@@ -543,8 +543,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             return;
         }
         long stalled = loop.clock().nanos() - progressNanos;
-        boolean denied =
-                failed instanceof ObjectStoreException refused && refused.kind() == ObjectStoreException.Kind.DENIED;
+        boolean denied = failed instanceof ObjectStoreException refused
+                ? refused.kind() == ObjectStoreException.Kind.DENIED
+                : failed != null && failed.getCause() instanceof LedgerException.Unauthorized;
         Duration limit = config.stallCheck().multipliedBy(config.stallLimit());
         if (Duration.ofNanos(stalled).compareTo(limit) > 0
                 || (denied && pendingRead != null && stalled > DENIAL_LIMIT.toNanos())) {
