@@ -15,7 +15,7 @@ final class CompactionOptions {
             names = "--compact",
             negatable = true,
             description =
-                    "keep only the newest record of each key, and drop the retention limits that this command does not set; new records then need a key, and readers must accept holes")
+                    "keep only the newest record of each key; turning this on drops the retention limits that this command does not set; new records then need a key, and readers must accept holes")
     private @Nullable Boolean enabled;
 
     @Option(

@@ -102,7 +102,7 @@ class TopicAdminTest {
         run("stream create paused --compact --retention-size 1GiB").assertSucceeded(1);
         run("topic config paused --add-config cleanup.policy=compact").assertSucceeded(0);
 
-        run("topic config paused --delete-config retention.ms").assertFailed(ExitCode.REFUSED, "deletes keys");
+        run("topic config paused --delete-config retention.ms").assertSucceeded(0);
         run("topic config paused --add-config cleanup.policy=compact,delete").assertSucceeded(0);
 
         assertThat(daybook.describe("paused").config().retention()).isEqualTo(Retention.of(DataSize.parse("1GiB")));

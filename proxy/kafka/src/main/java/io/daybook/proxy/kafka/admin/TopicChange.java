@@ -89,8 +89,7 @@ public final class TopicChange {
         TopicConfig first = topic.config();
         UnaryOperator<TopicConfig> change = current -> {
             TopicConfig next = apply(resetsOthers ? resetOthers(first, current, defaults) : current, defaults);
-            checkKeepsKeys(first, current, next);
-            return next;
+            return keepingKeys(first, current, next);
         };
         check(first, change.apply(first), defaults);
         checkMixedCleanup(topic, change);
@@ -105,32 +104,39 @@ public final class TopicChange {
     }
 
     /**
-     * A table that has only one retention limit must not get the other one from the defaults, because a request resets
-     * that config. The limit may be suspended now, and apply once {@code delete} returns to the cleanup policy.
+     * Prevents that a table gets a retention limit from the defaults because a request resets that config. If the limit
+     * would apply, the request fails. While the retention is suspended, the config keeps its value, because
+     * {@code delete} may return to the cleanup policy, and tools such as MirrorMaker delete every config that is not set.
      *
-     * <p>As in Kafka, the reset succeeds if Kafka clients have set both the config and the cleanup policy.
+     * <p>As in Kafka, the default applies if Kafka clients have set the config, and have chosen the cleanup policy.
      */
-    private void checkKeepsKeys(TopicConfig first, TopicConfig current, TopicConfig next) {
-        boolean limited =
-                next.cleanup().deletes() || current.stream().retention().limited();
-        if (!current.stream().compaction().enabled() || !next.describedCleanup().compacts() || !limited) {
-            return;
+    private TopicConfig keepingKeys(TopicConfig first, TopicConfig current, TopicConfig next) {
+        if (!current.stream().compaction().enabled() || !next.describedCleanup().compacts()) {
+            return next;
         }
         TopicSetting policy = TopicSettingTable.named(TopicSettingTable.CLEANUP_POLICY);
-        boolean kafkaPolicy = sets(policy) || isSetByKafkaClient(policy, first, current);
+        boolean applies = next.cleanup().deletes();
+        boolean kafkaPolicy = !applies || sets(policy) || isSetByKafkaClient(policy, first, current);
+        TopicConfig kept = next;
         for (TopicSetting setting : TopicSettingTable.all()) {
-            if (resets(setting)
-                    && TopicSettingTable.addsRetention(setting, current, next)
-                    && !(isSetByKafkaClient(setting, first, current)
-                            && (kafkaPolicy || !next.cleanup().deletes()))) {
+            if (!resets(setting)
+                    || !TopicSettingTable.addsRetention(setting, current, next)
+                    || (kafkaPolicy && isSetByKafkaClient(setting, first, current))) {
+                continue;
+            }
+            if (applies) {
                 throw new StreamException.Invalid(
-                        "%s %s would give the table the default limit of %s, which deletes keys; set it to the value that you want"
+                        "%1$s %2$s would give the table the default %2$s=%3$s, which deletes keys; set it to -1 for no limit, or to the value that you want"
                                 .formatted(
                                         resetsOthers ? "omitting" : "deleting",
                                         setting.name(),
                                         setting.getter().apply(next)));
             }
+            if (current.stream().retention().limited()) {
+                kept = setting.reset(kept, current);
+            }
         }
+        return kept;
     }
 
     private boolean sets(TopicSetting setting) {
