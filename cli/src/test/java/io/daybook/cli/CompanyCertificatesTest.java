@@ -34,6 +34,7 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.proxy.server.ServerTls;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -249,14 +250,29 @@ final class CompanyCertificatesTest {
                     .hasMessageContainingAll("may be intact", "bookie.access.rules");
             assertThat(owner.describe("secret").join().segments().get(0).state())
                     .isEqualTo("CLOSED");
-            try (StreamReader reader = stranger.open("secret")
-                    .thenCompose(stream -> stream.openReader(StartPosition.head()))
-                    .join()) {
-                assertThatThrownBy(() ->
-                                reader.next(1, 1024, Duration.ofSeconds(30)).join())
-                        .hasMessageContainingAll("denied access", "bookie.access.rules");
-            }
+            StreamWriter live = owner.openWriter("secret").join();
+            live.append(LogRecord.of("y")).join();
+            assertThatThrownBy(() -> stranger.forceClose("secret", 2).join())
+                    .hasCauseInstanceOf(StreamException.Denied.class)
+                    .hasMessageContaining("'recover'");
+            assertThat(live.append(LogRecord.of("z")).join().firstOffset()).isEqualTo(2);
+            assertThatThrownBy(() -> stranger.describe("secret").join())
+                    .hasRootCauseInstanceOf(LedgerException.Unauthorized.class);
+            assertReadIsDenied(stranger, 2);
+            live.close().join();
+            assertReadIsDenied(stranger, 0);
         }
+    }
+
+    private static void assertReadIsDenied(Namespace stranger, long offset) {
+        LogStream stream = stranger.open("secret").join();
+        assertThatThrownBy(() -> {
+                    try (StreamReader reader =
+                            stream.openReader(StartPosition.offset(offset)).join()) {
+                        reader.next(1, 1024, Duration.ofSeconds(50)).join();
+                    }
+                })
+                .hasMessageContainingAll("denied access", "bookie.access.rules");
     }
 
     private static Namespace connectDirectly(Path certificate) {

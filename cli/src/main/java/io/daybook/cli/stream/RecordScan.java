@@ -51,9 +51,12 @@ record RecordScan(long records, @Nullable String damage) {
                 if (batch.isEmpty() && batch.gaps().isEmpty()) {
                     throw new CommandFailure(
                             ExitCode.UNAVAILABLE,
-                            "offset %d could not be read in %d s".formatted(reader.offset(), READ_TIMEOUT.toSeconds()));
+                            "offset %d could not be read in %d s; 'daybook cluster status' shows which bookies are down"
+                                    .formatted(reader.offset(), READ_TIMEOUT.toSeconds()));
                 }
-                count += batch.records().size();
+                count += batch.records().stream()
+                        .filter(record -> record.offset() < end)
+                        .count();
             }
         }
         return new RecordScan(count, null);

@@ -5,6 +5,7 @@ import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FailureCodes;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -17,6 +18,8 @@ import io.daybook.stream.metadata.StreamMetadata;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,6 +32,8 @@ import picocli.CommandLine.Option;
                 "Abandons a segment whose bookies are permanently lost, so that the stream can be written again. The segment's records are lost, and readers are notified of the gap. Without --yes, the command reads the segment and reports what is readable. It refuses if the archive has an intact copy, or a bookie denies access.",
         footer = {"", "Example: daybook stream force-close numbers --segment 7 --dry-run"})
 final class StreamForceClose extends StreamCommand.SingleStreamCommand {
+    private static final long DESCRIBE_TIMEOUT_SECONDS = 35;
+
     @Option(
             names = "--segment",
             required = true,
@@ -53,38 +58,50 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
         if (confirm.isDryRun()) {
             checkNoIntactCopy(stream);
         }
-        if (!confirm.isConfirmed()) {
-            printWhatIsReadable(stream);
+        String action = "abandon segment %d of stream %s and its records".formatted(segment, name());
+        if (confirm.isConfirmed()) {
+            printStream(stream.forceClose(segment).join());
+            return ExitCode.OK;
         }
-        if (confirm.proceed("abandon segment %d of stream %s and its records".formatted(segment, name()))) {
-            stream.forceClose(segment).join();
+        StreamInfo info = null;
+        try {
+            info = stream.describe()
+                    .orTimeout(DESCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .join();
+            printWhatIsReadable(stream, info);
+        } catch (CommandFailure | CompletionException unknown) {
+            Throwable cause = Futures.cause(unknown);
+            String reason = cause instanceof TimeoutException
+                    ? "the stream's tail cannot be found; 'daybook cluster status' shows which bookies are down"
+                    : cause.getMessage();
+            if (FailureCodes.isDeniedByBookie(cause)) {
+                throw new CommandFailure(ExitCode.REFUSED, "segment %d may be intact: %s".formatted(segment, reason));
+            }
+            System.err.printf(
+                    "cannot check segment %d, so abandon it only if an error has named it: %s%n", segment, reason);
         }
-        printStream(stream.describe().join());
+        confirm.proceed(action);
+        if (info == null) {
+            return ExitCode.UNAVAILABLE;
+        }
+        printStream(info);
         return ExitCode.OK;
     }
 
     /** Reads the segment, so that the operator notices a wrong segment number, or bookies that have returned. */
-    private void printWhatIsReadable(LogStream stream) {
-        try {
-            StreamInfo info = stream.describe().join();
-            for (StreamInfo.Segment found : info.segments()) {
-                if (found.sequence() == segment && Set.of("OPEN", "CLOSED").contains(found.state())) {
-                    RecordScan scan = RecordScan.of(
-                            stream,
-                            StartPosition.offset(Math.max(info.head(), found.startOffset())),
-                            found.state().equals("OPEN") ? info.tail() : found.endOffset());
-                    System.err.println(
-                            scan.damage() == null
-                                    ? "warning: all %,d known records of segment %d can be read; do not abandon it unless an error has named it"
-                                            .formatted(scan.records(), segment)
-                                    : "%,d records of segment %d can be read and saved; then %s"
-                                            .formatted(scan.records(), segment, scan.damage()));
-                }
+    private void printWhatIsReadable(LogStream stream, StreamInfo info) {
+        for (StreamInfo.Segment found : info.segments()) {
+            long from = Math.max(info.head(), found.startOffset());
+            long to = found.state().equals("OPEN") ? info.tail() : found.endOffset();
+            if (found.sequence() == segment && Set.of("OPEN", "CLOSED").contains(found.state()) && from < to) {
+                RecordScan scan = RecordScan.of(stream, StartPosition.offset(from), to);
+                System.err.println(
+                        scan.damage() == null
+                                ? "warning: all %,d known records of segment %d can be read; do not abandon it unless an error has named it"
+                                        .formatted(scan.records(), segment)
+                                : "%,d records of segment %d can be read and saved; then %s"
+                                        .formatted(scan.records(), segment, scan.damage()));
             }
-        } catch (CommandFailure | CompletionException unreadable) {
-            System.err.printf(
-                    "segment %d cannot be read now: %s%n",
-                    segment, Futures.cause(unreadable).getMessage());
         }
     }
 

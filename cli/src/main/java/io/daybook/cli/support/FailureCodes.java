@@ -9,12 +9,17 @@ import io.daybook.bookie.BookieException;
 import io.daybook.bookie.tools.UnusableDirectoryException;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.StreamException;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Maps Daybook's exceptions to exit codes. */
 public final class FailureCodes {
     private FailureCodes() {}
 
     public static int exitCode(DaybookException failure) {
+        if (isDeniedByBookie(failure)) {
+            return ExitCode.REFUSED;
+        }
         if (failure instanceof LedgerException ledger) {
             return ofLedger(ledger);
         }
@@ -102,5 +107,11 @@ public final class FailureCodes {
             case INTERRUPTED -> ExitCode.INTERRUPTED;
             case CLOSED, CORRUPT, DATA_LOSS -> ExitCode.FAILED;
         };
+    }
+
+    /** Returns whether a bookie has denied access. The client reports that as retriable, because rules are reloaded. */
+    public static boolean isDeniedByBookie(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(LedgerException.Unauthorized.class::isInstance);
     }
 }

@@ -53,6 +53,7 @@ final class LacQuery {
     private final AwaitedBookies awaited;
 
     private long highestLac = -1;
+    private LedgerException.@Nullable Unauthorized denial;
 
     private LacQuery(
             LedgerId ledger, LedgerMetadata metadata, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
@@ -113,7 +114,8 @@ final class LacQuery {
                 problems.add("bookie %s returned corrupt data".formatted(bookie));
             }
         } else if (response.status() == Status.UNAUTHORIZED) {
-            problems.add(ReplicaReader.denial(bookie, ledger).getMessage());
+            denial = ReplicaReader.denial(bookie, ledger);
+            problems.add(denial.getMessage());
             response.release();
         } else {
             problems.add("bookie %s responded with %s".formatted(bookie, response.status()));
@@ -130,7 +132,7 @@ final class LacQuery {
             result.completeExceptionally(new LedgerException.ReadFailed(
                     "the last confirmed entry of ledger %s is unknown: too few of its bookies responded: %s"
                             .formatted(ledger, String.join("; ", problems)),
-                    null));
+                    denial));
         }
     }
 

@@ -144,7 +144,7 @@ public final class RecordDeletion {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
                 .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
-                        .thenCompose(checked -> checkNotDenied(before, seq))
+                        .thenCompose(checked -> fenceOrRead(before, seq))
                         .thenApply(checked -> before))
                 .thenCompose(before -> handle.change(
                                 UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
@@ -154,9 +154,11 @@ public final class RecordDeletion {
                                     after.segment(seq),
                                     after.name(),
                                     stream);
-                            List<SegmentInfo> abandoned =
-                                    after.epoch() == before.epoch() ? List.of() : before.unended();
-                            return Async.forEach(loop, abandoned, 2, segment -> fence(stream, segment));
+                            // The writer may have moved on to the prepared segment, which was dropped too.
+                            List<SegmentInfo> prepared = before.unended().stream()
+                                    .filter(segment -> segment.seq() != seq && after.epoch() != before.epoch())
+                                    .toList();
+                            return Async.forEach(loop, prepared, 1, segment -> fence(before, segment));
                         }));
     }
 
@@ -202,50 +204,59 @@ public final class RecordDeletion {
                 });
     }
 
-    /**
-     * Fails with Denied if a bookie of the segment denies this client access. To such a client, an intact segment looks
-     * like a lost one, and it could not fence the segment's writer.
-     */
-    private Promise<Void> checkNotDenied(StreamMetadata stream, long seq) {
+    /** Fails with Denied if this client may not fence the segment, if that is open, or else may not read it. */
+    private Promise<Void> fenceOrRead(StreamMetadata stream, long seq) {
+        StreamAccess.check(stream, Operation.FORCE_CLOSE);
         SegmentInfo segment = stream.segment(seq);
-        if (segment == null || segment.evicted() || segment.state() == SegmentInfo.State.LOST) {
+        if (segment != null && segment.state() == SegmentInfo.State.OPEN) {
+            return fence(stream, segment);
+        }
+        if (segment == null
+                || segment.evicted()
+                || segment.state() != SegmentInfo.State.CLOSED
+                || segment.lastEntry() < 0) {
             return loop.completed(null);
         }
-        Promise<Void> read = loop.adopt(ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
-                .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(0, 0))
-                        .thenAccept(LedgerEntries::close)
-                        .whenComplete((done, failure) -> reader.close()));
-        return Async.withTimeout(loop, FENCE_TIMEOUT, "reading ledger " + segment.ledger(), read)
-                .recover(Exception.class, failure -> {
-                    if (failure.getCause() instanceof LedgerException.Unauthorized denial) {
-                        throw new StreamException.Denied(
-                                Outcome.NOT_APPLIED,
-                                "segment %d of stream %s may be intact, and was not abandoned: %s"
-                                        .formatted(seq, stream.name(), denial.getMessage()));
-                    }
-                    // Any other failure is expected of a lost segment.
-                    LOG.debug("{} is unreadable: {} stream={}", segment, failure.getMessage(), stream.id());
-                    return null;
-                });
+        // The two entries can be on different bookies.
+        return Async.forEach(
+                loop,
+                List.of(0L, segment.lastEntry()),
+                2,
+                entry -> failIfDenied(
+                        stream,
+                        segment,
+                        loop.adopt(ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
+                                .thenCompose(reader -> loop.adopt(reader.read(entry, entry))
+                                        .thenAccept(LedgerEntries::close)
+                                        .whenComplete((done, failure) -> reader.close()))));
     }
 
     /**
-     * Fences the ledger of a force-closed segment. Without a fence, a live writer would acknowledge appends to the lost
-     * segment until it next renews its lease. Fencing is part of a ledger recovery, which usually fails here, because
-     * force-close is meant for segments whose bookies are gone. The reachable bookies are fenced even so.
+     * Fences the ledger of a segment that is being abandoned. Without a fence, a live writer would acknowledge appends
+     * to the lost segment until it next renews its lease. Fencing is part of a ledger recovery, which usually fails
+     * here, because force-close is meant for segments whose bookies are gone. The reachable bookies are fenced even so.
      */
-    private Promise<Void> fence(StreamId stream, SegmentInfo segment) {
-        CompletableFuture<Void> recovered = SegmentLedgers.takeOver(
-                        ledgers, stream, segment, OpenOptions.DEFAULT.withLoop(loop))
-                .thenAccept(LedgerReader::close);
-        return Async.withTimeout(loop, FENCE_TIMEOUT, "fencing ledger " + segment.ledger(), recovered)
-                .recoverWith(Exception.class, failure -> {
-                    Deletions.LOG.info(
-                            "{} was given up without being recovered: {} stream={}",
-                            segment,
-                            failure.getMessage(),
-                            stream);
-                    return loop.completed(null);
+    private Promise<Void> fence(StreamMetadata stream, SegmentInfo segment) {
+        return failIfDenied(
+                stream,
+                segment,
+                SegmentLedgers.takeOver(ledgers, stream.id(), segment, OpenOptions.DEFAULT.withLoop(loop))
+                        .thenAccept(LedgerReader::close));
+    }
+
+    /** To a client that the bookies deny, an intact segment looks lost. Any other failure is expected of a lost one. */
+    private Promise<Void> failIfDenied(StreamMetadata stream, SegmentInfo segment, CompletableFuture<Void> request) {
+        return Async.withTimeout(loop, FENCE_TIMEOUT, "a request for ledger " + segment.ledger(), request)
+                .recover(Exception.class, failure -> {
+                    if (failure instanceof LedgerException.Unauthorized
+                            || failure.getCause() instanceof LedgerException.Unauthorized) {
+                        throw new StreamException.Denied(
+                                Outcome.NOT_APPLIED,
+                                "segment %d of stream %s may be intact, and was not abandoned: %s"
+                                        .formatted(segment.seq(), stream.name(), failure.getMessage()));
+                    }
+                    Deletions.LOG.info("{} is unavailable: {} stream={}", segment, failure.getMessage(), stream.id());
+                    return null;
                 });
     }
 

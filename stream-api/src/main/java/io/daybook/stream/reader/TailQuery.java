@@ -37,10 +37,14 @@ public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final long RETRY_BACKOFF_NANOS = 100_000_000;
 
+    /** A denial ends the query early. It is retried briefly, because one bookie may lag in reloading its rules. */
+    private static final int DENIALS_MAX = 5;
+
     private final StreamMetadataHandle metadataHandle;
     private final @Nullable LedgerClient ledgers;
     private final Loop loop;
     private final Deadline deadline;
+    private int denials;
     private final Promise<Tail> result;
     private final boolean skipsDeleted;
     private final List<LedgerId> notFound = new ArrayList<>(0);
@@ -253,11 +257,14 @@ public final class TailQuery {
     }
 
     private void retry(@Nullable Throwable failure) {
-        if (deadline.expired(loop.clock())) {
+        Throwable cause =
+                failure != null && failure.getCause() instanceof LedgerException.Unauthorized denial ? denial : failure;
+        if (deadline.expired(loop.clock())
+                || (cause instanceof LedgerException.Unauthorized && ++denials > DENIALS_MAX)) {
             result.completeExceptionally(new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "cannot find the tail of the stream: " + (failure == null ? "no response" : failure.getMessage()),
-                    failure));
+                    "cannot find the tail of the stream: " + (cause == null ? "no response" : cause.getMessage()),
+                    cause));
         } else {
             loop.schedule(RETRY_BACKOFF_NANOS, this::start);
         }

@@ -680,6 +680,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             if (closed || readAhead.cursor() != cursor || readAhead.position() != position) {
                 return;
             }
+            if (failed != null && failed.getCause() instanceof LedgerException.Unauthorized denial) {
+                // Long polls that the bookies deny look like those of an idle stream.
+                fail(new StreamException.ReadStalled(
+                        "offset %d of stream %s cannot be read: %s".formatted(position, name(), denial.getMessage()),
+                        failed));
+                return;
+            }
             if (hasUnread == null || !hasUnread) {
                 stalledChecks = 0;
                 // There are no unread entries, so the reader is idle, not stalled.
