@@ -40,6 +40,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.StandaloneServer;
 import io.netty.handler.ssl.ClientAuth;
@@ -255,11 +256,12 @@ final class CompanyCertificatesTest {
             assertThatThrownBy(() -> stranger.forceClose("secret", 2).join())
                     .hasCauseInstanceOf(StreamException.Denied.class)
                     .hasMessageContaining("'recover'");
-            assertThat(live.append(LogRecord.of("z")).join().firstOffset()).isEqualTo(2);
+            StreamWriter next = owner.openWriter("secret").join();
+            assertThat(next.append(LogRecord.of("z")).join().firstOffset()).isEqualTo(2);
             assertThatThrownBy(() -> stranger.describe("secret").join())
                     .hasRootCauseInstanceOf(LedgerException.Unauthorized.class);
             assertReadIsDenied(stranger, 2);
-            live.close().join();
+            next.close().join();
             assertReadIsDenied(stranger, 0);
         }
     }
@@ -280,6 +282,9 @@ final class CompanyCertificatesTest {
         return Namespaces.connect(
                         cluster.uri().toString(),
                         NamespaceConfig.builder()
+                                .reader(ReaderConfig.builder()
+                                        .stallCheck(Duration.ofSeconds(1))
+                                        .build())
                                 .writer(WriterConfig.DEFAULT.withRecoveryTimeout(Duration.ofSeconds(3)))
                                 .build(),
                         ClientConfig.DEFAULT.withTls(tls))

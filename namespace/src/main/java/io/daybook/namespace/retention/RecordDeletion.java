@@ -137,29 +137,24 @@ public final class RecordDeletion {
     }
 
     /**
-     * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes, and fences its writer if the segment
-     * was open. {@link ClusterClock#ready} must have completed.
+     * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes. If the segment is open, its writer first
+     * loses the stream, and is then fenced. A fenced writer that still owned the stream would continue in its prepared
+     * segment, which the mark drops. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
                 .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
-                        .thenCompose(checked -> fenceOrRead(before, seq))
-                        .thenApply(checked -> before))
-                .thenCompose(before -> handle.change(
-                                UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true)
-                        .thenCompose(after -> {
-                            Deletions.LOG.info(
-                                    "gave up the records of {} of stream {}: force-close command stream={}",
-                                    after.segment(seq),
-                                    after.name(),
-                                    stream);
-                            // The writer may have moved on to the prepared segment, which was dropped too.
-                            List<SegmentInfo> prepared = before.unended().stream()
-                                    .filter(segment -> segment.seq() != seq && after.epoch() != before.epoch())
-                                    .toList();
-                            return Async.forEach(loop, prepared, 1, segment -> fence(before, segment));
-                        }));
+                        .thenCompose(checked ->
+                                handle.change(UpkeepMutations.endEpoch(before.epoch(), seq), deadline(), () -> true)))
+                .thenCompose(unowned -> fenceOrRead(unowned, seq))
+                .thenCompose(permitted ->
+                        handle.change(UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true))
+                .thenAccept(after -> Deletions.LOG.info(
+                        "gave up the records of {} of stream {}: force-close command stream={}",
+                        after.segment(seq),
+                        after.name(),
+                        stream));
     }
 
     /**
@@ -206,10 +201,9 @@ public final class RecordDeletion {
 
     /** Fails with Denied if this client may not fence the segment, if that is open, or else may not read it. */
     private Promise<Void> fenceOrRead(StreamMetadata stream, long seq) {
-        StreamAccess.check(stream, Operation.FORCE_CLOSE);
         SegmentInfo segment = stream.segment(seq);
         if (segment != null && segment.state() == SegmentInfo.State.OPEN) {
-            return fence(stream, segment);
+            return Async.forEach(loop, stream.unended(), 2, unended -> fence(stream, unended));
         }
         if (segment == null
                 || segment.evicted()

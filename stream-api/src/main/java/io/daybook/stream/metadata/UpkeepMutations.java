@@ -254,6 +254,20 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         };
     }
 
+    /** Ends the ownership of {@code epoch} if segment {@code seq} is open. The next owner recovers that segment. */
+    public static Mutation endEpoch(long epoch, long seq) {
+        return new MaintenanceMutation(
+                "end-epoch",
+                Operation.FORCE_CLOSE,
+                current -> current.epoch() > epoch
+                        || current.unended().stream()
+                                .noneMatch(s -> s.seq() == seq && s.state() == SegmentInfo.State.OPEN),
+                current -> current.with(next -> {
+                    next.epoch = current.epoch() + 1;
+                    next.owner = null;
+                }));
+    }
+
     private static void markLost(long seq, StreamMetadata current, StreamMetadata.Draft next, long nowMillis) {
         for (SegmentInfo segment : current.segments()) {
             if (segment.seq() != seq) {

@@ -681,7 +681,11 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                 return;
             }
             if (failed != null && failed.getCause() instanceof LedgerException.Unauthorized denial) {
-                // Long polls that the bookies deny look like those of an idle stream.
+                // Long polls that the bookies deny look like those of an idle stream. One check is tolerated, because
+                // a bookie may lag in reloading its rules.
+                if (++stalledChecks < 2) {
+                    return;
+                }
                 fail(new StreamException.ReadStalled(
                         "offset %d of stream %s cannot be read: %s".formatted(position, name(), denial.getMessage()),
                         failed));
