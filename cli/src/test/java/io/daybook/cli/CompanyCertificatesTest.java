@@ -95,6 +95,7 @@ final class CompanyCertificatesTest {
     private static TestAuthority authority;
     private static Path alice;
     private static Path bob;
+    private static Path carol;
     private static Path nameless;
     private static EmbeddedBookies cluster;
     private static ProxyProcess proxy;
@@ -105,9 +106,11 @@ final class CompanyCertificatesTest {
         rootLogger().addAppender(APPENDER);
         authority = new TestAuthority(directory, "authority");
         alice = authority.issueForSubject("alice", "CN=alice,CN=Users,DC=corp");
+        carol = authority.issueForSubject("carol", "CN=carol,CN=Users,DC=corp");
         bob = authority.issueForSubject("bob", "CN=bob,CN=Users,DC=corp");
         nameless = authority.issueForSubject("nameless", "OU=robots,O=corp");
-        Path roles = Files.writeString(directory.resolve("roles"), "subject/alice admin\nsubject/Users admin\n");
+        Path roles = Files.writeString(
+                directory.resolve("roles"), "subject/alice admin\nsubject/Users admin\nsubject/carol read\n");
         SecurityConfig security =
                 new SecurityConfig(new TlsSettings(TlsMode.REQUIRED, authority.peer("bookie/b1")), roles, null, false);
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1)
@@ -255,12 +258,18 @@ final class CompanyCertificatesTest {
             live.append(LogRecord.of("y")).join();
             assertThatThrownBy(() -> stranger.forceClose("secret", 2).join())
                     .hasCauseInstanceOf(StreamException.Denied.class)
-                    .hasMessageContaining("'recover'");
-            StreamWriter next = owner.openWriter("secret").join();
-            assertThat(next.append(LogRecord.of("z")).join().firstOffset()).isEqualTo(2);
+                    .hasMessageContaining("was not abandoned");
+            assertThat(live.append(LogRecord.of("z")).join().firstOffset()).isEqualTo(2);
             assertThatThrownBy(() -> stranger.describe("secret").join())
                     .hasRootCauseInstanceOf(LedgerException.Unauthorized.class);
             assertReadIsDenied(stranger, 2);
+            try (Namespace reader = connectDirectly(carol)) {
+                assertThatThrownBy(() -> reader.forceClose("secret", 2).join())
+                        .hasMessageContainingAll("was not abandoned", "'recover'");
+            }
+            // The next writer recovers the segment whole.
+            StreamWriter next = owner.openWriter("secret").join();
+            assertThat(next.append(LogRecord.of("w")).join().firstOffset()).isEqualTo(3);
             next.close().join();
             assertReadIsDenied(stranger, 0);
         }

@@ -28,6 +28,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamAccess;
@@ -145,11 +146,18 @@ public final class RecordDeletion {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read(deadline()))
                 .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
+                        .thenCompose(checked -> checkMayRead(before, seq))
                         .thenCompose(checked ->
                                 handle.change(UpkeepMutations.endEpoch(before.epoch(), seq), deadline(), () -> true)))
-                .thenCompose(unowned -> fenceOrRead(unowned, seq))
-                .thenCompose(permitted ->
-                        handle.change(UpkeepMutations.forceClose(seq, clock.latestMillis()), deadline(), () -> true))
+                .thenCompose(unowned -> {
+                    Mutation mark = UpkeepMutations.forceClose(seq, clock.latestMillis());
+                    // A prepared segment is refused now, because its writer could start it without being fenced.
+                    StreamException refusal = mark.refusal(unowned);
+                    return refusal != null
+                            ? loop.failed(refusal)
+                            : fenceIfOpen(unowned, seq)
+                                    .thenCompose(fenced -> handle.change(mark, deadline(), () -> true));
+                })
                 .thenAccept(after -> Deletions.LOG.info(
                         "gave up the records of {} of stream {}: force-close command stream={}",
                         after.segment(seq),
@@ -199,57 +207,54 @@ public final class RecordDeletion {
                 });
     }
 
-    /** Fails with Denied if this client may not fence the segment, if that is open, or else may not read it. */
-    private Promise<Void> fenceOrRead(StreamMetadata stream, long seq) {
+    /** Fails with Denied if a bookie denies this client a read of the segment. */
+    private Promise<Void> checkMayRead(StreamMetadata stream, long seq) {
         SegmentInfo segment = stream.segment(seq);
-        if (segment != null && segment.state() == SegmentInfo.State.OPEN) {
-            return Async.forEach(loop, stream.unended(), 2, unended -> fence(stream, unended));
-        }
-        if (segment == null
-                || segment.evicted()
-                || segment.state() != SegmentInfo.State.CLOSED
-                || segment.lastEntry() < 0) {
+        if (segment == null || segment.evicted() || segment.state() == SegmentInfo.State.LOST) {
             return loop.completed(null);
         }
-        // The two entries can be on different bookies.
+        // The first and the last entry can be on different bookies.
         return Async.forEach(
                 loop,
-                List.of(0L, segment.lastEntry()),
+                List.of(0L, Math.max(0, segment.lastEntry())),
                 2,
                 entry -> failIfDenied(
-                        stream,
+                        "segment %d of stream %s may be intact, and was not abandoned".formatted(seq, stream.name()),
                         segment,
                         loop.adopt(ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
-                                .thenCompose(reader -> loop.adopt(reader.read(entry, entry))
+                                .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(entry, entry))
                                         .thenAccept(LedgerEntries::close)
                                         .whenComplete((done, failure) -> reader.close()))));
     }
 
     /**
-     * Fences the ledger of a segment that is being abandoned. Without a fence, a live writer would acknowledge appends
+     * Fences the ledgers of an open segment and its successor. Without a fence, a live writer would acknowledge appends
      * to the lost segment until it next renews its lease. Fencing is part of a ledger recovery, which usually fails
      * here, because force-close is meant for segments whose bookies are gone. The reachable bookies are fenced even so.
      */
-    private Promise<Void> fence(StreamMetadata stream, SegmentInfo segment) {
-        return failIfDenied(
-                stream,
-                segment,
-                SegmentLedgers.takeOver(ledgers, stream.id(), segment, OpenOptions.DEFAULT.withLoop(loop))
-                        .thenAccept(LedgerReader::close));
+    private Promise<Void> fenceIfOpen(StreamMetadata stream, long seq) {
+        boolean open = stream.unended().stream().anyMatch(segment -> segment.seq() == seq);
+        return Async.forEach(
+                loop,
+                open ? stream.unended() : List.<SegmentInfo>of(),
+                2,
+                segment -> failIfDenied(
+                        "the writer of stream %s was stopped, but segment %d may be intact, and was not abandoned"
+                                .formatted(stream.name(), seq),
+                        segment,
+                        SegmentLedgers.takeOver(ledgers, stream.id(), segment, OpenOptions.DEFAULT.withLoop(loop))
+                                .thenAccept(LedgerReader::close)));
     }
 
     /** To a client that the bookies deny, an intact segment looks lost. Any other failure is expected of a lost one. */
-    private Promise<Void> failIfDenied(StreamMetadata stream, SegmentInfo segment, CompletableFuture<Void> request) {
+    private Promise<Void> failIfDenied(String effect, SegmentInfo segment, CompletableFuture<Void> request) {
         return Async.withTimeout(loop, FENCE_TIMEOUT, "a request for ledger " + segment.ledger(), request)
                 .recover(Exception.class, failure -> {
                     if (failure instanceof LedgerException.Unauthorized
                             || failure.getCause() instanceof LedgerException.Unauthorized) {
-                        throw new StreamException.Denied(
-                                Outcome.NOT_APPLIED,
-                                "segment %d of stream %s may be intact, and was not abandoned: %s"
-                                        .formatted(segment.seq(), stream.name(), failure.getMessage()));
+                        throw new StreamException.Denied(Outcome.NOT_APPLIED, effect + ": " + failure.getMessage());
                     }
-                    Deletions.LOG.info("{} is unavailable: {} stream={}", segment, failure.getMessage(), stream.id());
+                    Deletions.LOG.info("{} is unavailable: {}", segment, failure.getMessage());
                     return null;
                 });
     }
