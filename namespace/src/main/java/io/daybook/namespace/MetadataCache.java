@@ -36,6 +36,12 @@ public interface MetadataCache {
     CompletableFuture<View> view(String name, long id);
 
     /**
+     * Finds a stream that has or recently had a name, for a request that checks the name again, as the claim of a proxy
+     * does. Fails with NotFound, Invalid or Unavailable.
+     */
+    CompletableFuture<StreamId> recentId(String name);
+
+    /**
      * Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists.
      */
     LogStream stream(String name, StreamId id);

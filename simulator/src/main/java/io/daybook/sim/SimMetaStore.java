@@ -219,7 +219,10 @@ public final class SimMetaStore implements MetaStore {
     void onChanged(String path) {
         for (TreeWatch tree : trees) {
             if (connected && tree.armed && path.startsWith(tree.prefix)) {
-                sendInOrder(lateness(), () -> tree.call(listener -> listener.onChanged(path)));
+                sendInOrder(lateness(), () -> {
+                    latest();
+                    tree.call(listener -> listener.onChanged(path));
+                });
             }
         }
     }
@@ -497,6 +500,8 @@ public final class SimMetaStore implements MetaStore {
             notificationPending = true;
             Runnable delivery = () -> {
                 notificationPending = false;
+                // The server that reports a change has applied it, so its later reads show it.
+                latest();
                 call();
             };
             if (eventEpoch(path) != NO_EVENTS) {

@@ -69,7 +69,7 @@ public interface LogStream {
      */
     @Internal
     default CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
-        return claim.equals(WriterClaim.NEW) || claim.equals(WriterClaim.SHARED)
+        return claim.equals(WriterClaim.NEW) || claim.kind() == WriterClaim.Kind.SHARED
                 ? openWriter(options)
                 : unsupported("tell whether a writer was replaced");
     }

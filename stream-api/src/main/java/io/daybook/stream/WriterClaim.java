@@ -8,15 +8,23 @@ import io.daybook.base.Internal;
  * it opened the stream identifies it. A leader lasts through later ownership epochs until another writer comes between.
  *
  * @param epoch depends on the kind; 0 if unused
+ * @param appendsWaiting whether to open a segment while the stream is being recovered, instead of for the first batch
  * @hidden
  */
 @Internal
-public record WriterClaim(Kind kind, long epoch) {
+public record WriterClaim(Kind kind, long epoch, boolean appendsWaiting) {
     /** A new writer of an application. */
     public static final WriterClaim NEW = new WriterClaim(Kind.NEW, 0);
 
     /** The writer of a proxy, which its clients share. */
     public static final WriterClaim SHARED = new WriterClaim(Kind.SHARED, 0);
+
+    /** The same writer, for clients that are about to append. */
+    public static final WriterClaim SHARED_FOR_APPENDS = new WriterClaim(Kind.SHARED, 0, true);
+
+    public WriterClaim(Kind kind, long epoch) {
+        this(kind, epoch, false);
+    }
 
     /** Reopens the writer that was first opened in {@code epoch}. Fails with OwnershipLost if it was replaced. */
     public static WriterClaim resume(long epoch) {

@@ -247,17 +247,25 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options) {
-        return checkAndRecover(ledger, any -> {}, options);
+        return recover(ledger, any -> {}, options, metadata::readLinearizable);
     }
 
     @Override
     public CompletableFuture<LedgerReader> checkAndRecover(
             LedgerId ledger, Consumer<LedgerMetadata> check, OpenOptions options) {
         Objects.requireNonNull(check, "the check must not be null");
+        return recover(ledger, check, options, metadata::readLikelyOpen);
+    }
+
+    private CompletableFuture<LedgerReader> recover(
+            LedgerId ledger,
+            Consumer<LedgerMetadata> check,
+            OpenOptions options,
+            BiFunction<LedgerId, Loop, Promise<@Nullable Versioned<LedgerMetadata>>> read) {
         long connection = metadata.connectionId();
         return runOn(
                 loop(ledger, options),
-                (clientLoop, result) -> readExisting(ledger, clientLoop, result, found -> {
+                (clientLoop, result) -> ifExists(ledger, read.apply(ledger, clientLoop.loop()), result, found -> {
                     try {
                         check.accept(found.value());
                     } catch (LedgerException rejection) {
@@ -492,16 +500,23 @@ final class QuorumLedgerClient implements LedgerClient {
     /** Passes the ledger's current metadata to {@code next}, or fails {@code result} if it is missing or unreadable. */
     private void readExisting(
             LedgerId ledger, ClientLoop clientLoop, Promise<?> result, Consumer<Versioned<LedgerMetadata>> next) {
-        metadata.readLinearizable(ledger, clientLoop.loop())
-                .onComplete(
-                        found -> {
-                            if (found == null) {
-                                result.completeExceptionally(missing(ledger));
-                            } else {
-                                next.accept(found);
-                            }
-                        },
-                        failure -> result.completeExceptionally(MetadataFailures.of(ledger, failure)));
+        ifExists(ledger, metadata.readLinearizable(ledger, clientLoop.loop()), result, next);
+    }
+
+    private static void ifExists(
+            LedgerId ledger,
+            Promise<@Nullable Versioned<LedgerMetadata>> read,
+            Promise<?> result,
+            Consumer<Versioned<LedgerMetadata>> next) {
+        read.onComplete(
+                found -> {
+                    if (found == null) {
+                        result.completeExceptionally(missing(ledger));
+                    } else {
+                        next.accept(found);
+                    }
+                },
+                failure -> result.completeExceptionally(MetadataFailures.of(ledger, failure)));
     }
 
     private Loop loop(LedgerId ledger, OpenOptions options) {

@@ -84,10 +84,14 @@ public final class LedgerMetadataStore {
      * has been deleted (R3, R65).
      */
     public Promise<@Nullable NewLedger> create(LedgerId id, LedgerMetadata metadata, Loop loop) {
-        Promise<Boolean> deleted =
-                Async.on(loop, () -> translateFailure(id, loop, "create", tombstones.exists(id, loop)));
-        return deleted.thenCompose(wasDeleted ->
-                wasDeleted ? loop.<@Nullable NewLedger>completed(null) : createWithId(id, metadata, loop));
+        return Async.on(loop, () -> createUnlessDeleted(id, metadata, tombstones.exists(id, loop), loop));
+    }
+
+    private Promise<@Nullable NewLedger> createUnlessDeleted(
+            LedgerId id, LedgerMetadata metadata, Promise<Boolean> deleted, Loop loop) {
+        return translateFailure(id, loop, "create", deleted)
+                .thenCompose(wasDeleted ->
+                        wasDeleted ? loop.<@Nullable NewLedger>completed(null) : createWithId(id, metadata, loop));
     }
 
     private Promise<@Nullable NewLedger> createWithId(LedgerId id, LedgerMetadata metadata, Loop loop) {
@@ -111,6 +115,17 @@ public final class LedgerMetadataStore {
     public Promise<@Nullable Versioned<LedgerMetadata>> readLinearizable(LedgerId id, Loop loop) {
         return Async.on(
                 loop, () -> translateFailure(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
+    }
+
+    /**
+     * Reads the metadata for a recovery. An open ledger may be stale, which the recovery's first compare-and-set
+     * detects. Any other result is linearizable.
+     */
+    public Promise<@Nullable Versioned<LedgerMetadata>> readLikelyOpen(LedgerId id, Loop loop) {
+        return read(id, loop)
+                .thenCompose(found -> found != null && found.value().state() == LedgerState.OPEN
+                        ? loop.<@Nullable Versioned<LedgerMetadata>>completed(found)
+                        : readLinearizable(id, loop));
     }
 
     /**
@@ -279,20 +294,23 @@ public final class LedgerMetadataStore {
 
     private Promise<NewLedger> createWithNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
         // An application may have chosen the generated id before, and may have deleted that ledger.
+        long connection = store.connectionId();
         return ids.next(loop)
-                .thenCompose(id -> create(id, metadata, loop).thenCompose(created -> {
-                    if (created != null) {
-                        return loop.completed(created);
-                    }
-                    return attemptsLeft > 1
-                            ? skipChosenIds(id, attemptsLeft, loop)
-                                    .thenCompose(skipped -> createWithNextId(metadata, attemptsLeft - 1, loop))
-                            : loop.failed(new MetadataFailed(
-                                    Outcome.NOT_APPLIED,
-                                    "no ledger was created below %s: %d ids in a row were taken; try again"
-                                            .formatted(layout.root(), ID_ATTEMPTS_MAX),
-                                    null));
-                }));
+                .thenCompose(id -> createUnlessDeleted(
+                                id, metadata, tombstones.existsAfterWrite(id, connection, loop), loop)
+                        .thenCompose(created -> {
+                            if (created != null) {
+                                return loop.completed(created);
+                            }
+                            return attemptsLeft > 1
+                                    ? skipChosenIds(id, attemptsLeft, loop)
+                                            .thenCompose(skipped -> createWithNextId(metadata, attemptsLeft - 1, loop))
+                                    : loop.failed(new MetadataFailed(
+                                            Outcome.NOT_APPLIED,
+                                            "no ledger was created below %s: %d ids in a row were taken; try again"
+                                                    .formatted(layout.root(), ID_ATTEMPTS_MAX),
+                                            null));
+                        }));
     }
 
     /** Leaves a long run of ids that an application has chosen, instead of trying each of them. */

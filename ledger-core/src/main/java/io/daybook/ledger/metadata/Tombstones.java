@@ -42,6 +42,18 @@ public final class Tombstones {
     }
 
     /**
+     * Checks whether the ledger had a tombstone when the caller's last write was applied. On the connection of that
+     * write, a plain read is at least as recent.
+     *
+     * @param connection the {@link MetaStore#connectionId} from before that write
+     */
+    Promise<Boolean> existsAfterWrite(LedgerId id, long connection, Loop loop) {
+        return store.get(path(id), loop)
+                .thenCompose(
+                        node -> store.connectionId() == connection ? loop.completed(node != null) : exists(id, loop));
+    }
+
+    /**
      * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
      * that is rejected.
      *

@@ -8,6 +8,7 @@ import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.StreamDirectory;
@@ -83,6 +84,20 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
                         ? CompletableFuture.completedFuture(null)
                         : CompletableFuture.failedFuture(failure))
                 .thenCompose(view -> view != null ? CompletableFuture.completedFuture(view) : lookUp(name, id));
+    }
+
+    @Override
+    public CompletableFuture<StreamId> recentId(String name) {
+        int index = components.loops().indexOf(name.hashCode());
+        return lifecycle.callOn(components.loops().all().get(index), () -> {
+            StreamName valid = new StreamName(name);
+            return components.directories().get(index).findStale(valid).thenApply(id -> {
+                if (id == null) {
+                    throw StreamDirectory.notFound(valid);
+                }
+                return id;
+            });
+        });
     }
 
     private @Nullable StreamId lastId(String name) {

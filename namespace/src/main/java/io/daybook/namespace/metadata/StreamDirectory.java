@@ -90,6 +90,12 @@ public final class StreamDirectory {
         return lookups.find(name);
     }
 
+    /** Resolves a name without a quorum, so the stream may have lost it. A null result is linearizable. */
+    public Promise<@Nullable StreamId> findStale(StreamName name) {
+        return read("look up stream '%s'".formatted(name), () -> store.get(layout.name(name), loop))
+                .thenCompose(node -> node == null ? find(name) : loop.completed(parseNameNode(node, name.value())));
+    }
+
     /** Returns the current metadata of a stream. Fails with Deleted if the stream does not exist. */
     public Promise<StreamMetadata> metadata(StreamId id) {
         return read("read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));

@@ -1,5 +1,7 @@
 package io.daybook.namespace.ownership;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -8,6 +10,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.stream.StreamOwner;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,13 +27,14 @@ import org.jspecify.annotations.Nullable;
  * Follows the registrations of selected processes. The node of any other process is read only once, because direct
  * clients can be numerous and short-lived.
  *
- * <p>Thread safety: confined to the loop, except {@link #start} and {@link #close}.
+ * <p>Thread safety: confined to the loop, except {@link #start}, {@link #hasEnded}, {@link #onMissing} and {@link #close}.
  */
 final class InstanceSubscription implements ProcessRegistry.Subscription {
     /** Watches report the changes. The interval only matters after a failed read. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
 
     private static final int READ_PARALLELISM = 32;
+    private static final int ENDED_MAX = 1_000;
 
     private final MetaStore store;
     private final NamespaceLayout layout;
@@ -42,6 +46,9 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     // The watches of the selected processes, by instance id.
     private final TreeMap<String, MetaStore.Watch> watches = new TreeMap<>();
     private final TreeSet<String> ignoredIds = new TreeSet<>();
+    // The selected processes whose registration has ended and not returned. Any thread may read it.
+    private final Cache<String, Boolean> ended =
+            Caches.builder().maximumSize(ENDED_MAX).build();
     private @Nullable List<Registration> reported;
     private boolean waitsForMissing;
 
@@ -74,6 +81,23 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
         refreshes.start(Duration.ZERO);
     }
 
+    /** Returns whether a process is known to have ended. The thousands of streams of a failed proxy share that result. */
+    boolean hasEnded(String id) {
+        return !refreshes.isClosed() && ended.getIfPresent(id) != null;
+    }
+
+    /** Notes that a read has not found a process, which may have ended before this subscription began. */
+    void onMissing(StreamOwner owner) {
+        loop.run(() -> {
+            // The process may have registered again, and been reported, since that read.
+            if (addresses.test(owner.address())
+                    && reported != null
+                    && reported.stream().noneMatch(each -> each.instanceId().equals(owner.instanceId()))) {
+                ended.put(owner.instanceId(), true);
+            }
+        });
+    }
+
     private Promise<Void> refresh() {
         waitsForMissing = false;
         return store.children(layout.instances(), loop)
@@ -88,6 +112,9 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
                     List<Registration> current = withReturning(
                             found.stream().filter(Objects::nonNull).toList());
                     if (!current.equals(reported) && !refreshes.isClosed()) {
+                        Objects.requireNonNullElse(reported, current)
+                                .forEach(each -> ended.put(each.instanceId(), true));
+                        current.forEach(each -> ended.invalidate(each.instanceId()));
                         reported = current;
                         listener.accept(current);
                     }

@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -69,7 +70,7 @@ public final class Instances implements Ownership, ProcessRegistry {
 
     // Starts only in a process with a subscription, which notices a new session promptly.
     private final SettlingTime renewal;
-    private volatile boolean subscribed;
+    private final List<InstanceSubscription> subscriptions = new CopyOnWriteArrayList<>();
 
     /**
      * Creates an instance with a random id, which is not registered yet.
@@ -138,18 +139,32 @@ public final class Instances implements Ownership, ProcessRegistry {
                 caller,
                 () -> owner.instanceId().equals(instanceId)
                         ? caller.completed(writers.containsKey(stream))
-                        : isRegistered(owner.instanceId(), caller));
+                        : isRegistered(owner, caller));
     }
 
-    private Promise<Boolean> isRegistered(String id, Loop caller) {
-        return store.getLinearizable(layout.instance(id), caller).thenCompose(node -> {
-            if (subscribed) {
-                renewal.onResponse();
-            }
-            return node != null || renewal.remaining().isZero()
-                    ? caller.completed(node != null)
-                    : Async.delay(caller, RENEWAL_POLL_INTERVAL).thenCompose(waited -> isRegistered(id, caller));
-        });
+    private Promise<Boolean> isRegistered(StreamOwner owner, Loop caller) {
+        return store.getLinearizable(layout.instance(owner.instanceId()), caller)
+                .thenCompose(node -> {
+                    if (!subscriptions.isEmpty()) {
+                        renewal.onResponse();
+                    }
+                    if (node == null && !renewal.remaining().isZero()) {
+                        return Async.delay(caller, RENEWAL_POLL_INTERVAL)
+                                .thenCompose(waited -> isRegistered(owner, caller));
+                    }
+                    if (node == null) {
+                        subscriptions.forEach(subscription -> subscription.onMissing(owner));
+                    }
+                    return caller.completed(node != null);
+                });
+    }
+
+    @Override
+    public boolean hasEnded(StreamOwner owner) {
+        // This process can be missing too, while it registers in a new session.
+        return !owner.instanceId().equals(instanceId)
+                && renewal.remaining().isZero()
+                && subscriptions.stream().anyMatch(subscription -> subscription.hasEnded(owner.instanceId()));
     }
 
     @Override
@@ -249,7 +264,7 @@ public final class Instances implements Ownership, ProcessRegistry {
     @Override
     public Subscription subscribe(Predicate<String> addresses, Consumer<List<Registration>> listener) {
         InstanceSubscription subscription = new InstanceSubscription(store, layout, addresses, listener, renewal, loop);
-        subscribed = true;
+        subscriptions.add(subscription);
         subscription.start();
         return subscription;
     }

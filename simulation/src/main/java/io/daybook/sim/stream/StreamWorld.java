@@ -44,7 +44,7 @@ final class StreamWorld {
     // The highest number of those reads that were in flight together.
     int concurrentReadsMax;
     private int concurrentReads;
-    // Linearizable reads fail for the paths that end with this suffix.
+    // Reads fail for the paths that end with this suffix.
     String unreadable = "nothing";
 
     // The number of loops of each process that is started from now on.
@@ -90,14 +90,19 @@ final class StreamWorld {
                     public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
                         metadataReads++;
                         if (path.endsWith(unreadable)) {
-                            Promise<@Nullable Node> refused = loop.promise();
-                            refused.completeExceptionally(new MetaException(MetaException.Kind.UNAVAILABLE, "unread"));
-                            return refused;
+                            return get(path, loop);
                         }
                         concurrentReadsMax = Math.max(concurrentReadsMax, ++concurrentReads);
                         Promise<@Nullable Node> read = super.getLinearizable(path, loop);
                         read.onComplete(found -> concurrentReads--, failure -> concurrentReads--);
                         return read;
+                    }
+
+                    @Override
+                    public Promise<@Nullable Node> get(String path, Loop loop) {
+                        return path.endsWith(unreadable)
+                                ? loop.failed(new MetaException(MetaException.Kind.UNAVAILABLE, "unread"))
+                                : super.get(path, loop);
                     }
 
                     @Override

@@ -48,7 +48,7 @@ class AcquisitionCostTest {
         world.await(operator.create("s"));
         world.runFor(Duration.ofSeconds(1));
 
-        assertCost(measureAppend(first, "s"), 14, 21);
+        assertCost(measureAppend(first, "s"), 7, 15);
     }
 
     @Test
@@ -64,7 +64,7 @@ class AcquisitionCostTest {
         first.node().kill();
         world.runFor(Duration.ofMillis(50));
 
-        assertCost(measureAppend(second, stream), 21, 34);
+        assertCost(measureAppend(second, stream), 7, 24);
     }
 
     /** The first stream of a process also checks its clock, and creates parent nodes. */
@@ -95,6 +95,8 @@ class AcquisitionCostTest {
     /** Returns the requests that have started and ended during an append, in the order of their ends. */
     private List<Request> measureAppend(ClusterProxy proxy, String stream) {
         List<Request> requests = new ArrayList<>();
+        // With a distant store, work in the background does not fit between two requests that the append waits for.
+        world.network().latency(proxy.node().name(), SimWorld.METADATA, Duration.ofMillis(20));
         long begin = world.now();
         Stream.concat(Stream.of(proxy.node()), cluster.bookies().stream().map(ClusterBookie::node))
                 .map(SimNode::metaStore)
@@ -105,9 +107,9 @@ class AcquisitionCostTest {
                     call.response().onComplete(response -> ended.run(), failure -> ended.run());
                 }));
         append(proxy, stream);
-        // A recovery stores its trace in the background.
+        // A recovery stores its trace in the background, and the bookies send heartbeats.
         return requests.stream()
-                .filter(request -> !request.call().path().contains("/traces"))
+                .filter(request -> !request.call().path().matches(".*/(traces|heartbeats).*"))
                 .toList();
     }
 

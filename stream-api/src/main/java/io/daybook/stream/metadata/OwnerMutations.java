@@ -31,6 +31,11 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Claims the stream as {@link #claim()} does, and records its leader according to {@code role}. */
     public Mutation claim(WriterClaim role) {
+        return claim(role, metadata -> true);
+    }
+
+    /** Claims the stream as {@link #claim(WriterClaim)} does, but fails with OwnershipLost unless it is {@code wanted}. */
+    public Mutation claim(WriterClaim role, Predicate<StreamMetadata> wanted) {
         UnaryOperator<StreamMetadata> claim =
                 current -> ownedBy(current, self).with(next -> next.stored = Leadership.claimed(current, role, self));
         return new Change("claim", true, this::isOwner, claim) {
@@ -42,10 +47,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                         role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
                 // A claim that began before the metadata was lost may find the same epoch in the backup.
                 boolean claimable = metadata.epoch() == epoch - 1 && !RestoreMutations.isHeld(metadata);
-                if (ended != null || (claimable && !replaced)) {
-                    return ended;
-                }
-                return ownershipLost(metadata);
+                return wanted.test(metadata) && (ended != null || (claimable && !replaced))
+                        ? ended
+                        : ownershipLost(metadata);
             }
         };
     }
@@ -76,6 +80,17 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 "open-segment",
                 current -> hasSegment(current, seq, ledger),
                 current -> opened(current, seq, ledger, startOffset, nowMillis));
+    }
+
+    /** Combines {@link #finishRecovery} and {@link #openSegment} in one write. {@code endings} may be empty. */
+    public Mutation openFirstSegment(
+            List<SegmentEnding> endings, TailState tail, long seq, LedgerId ledger, long nowMillis) {
+        return requiringOwnership("open-first-segment", current -> hasSegment(current, seq, ledger), current -> {
+            StreamMetadata ended = endings.isEmpty()
+                    ? current
+                    : current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis);
+            return opened(ended, seq, ledger, tail.nextOffset(), nowMillis);
+        });
     }
 
     /** Records a roll: closes the old segment, and opens its prepared successor. */

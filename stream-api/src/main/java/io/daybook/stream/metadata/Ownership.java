@@ -29,6 +29,11 @@ public interface Ownership {
      */
     Promise<Boolean> isLive(StreamOwner owner, StreamId stream, Loop loop);
 
+    /** Returns true if {@code owner} is known to have ended. If not, {@link #isLive} has to find out. */
+    default boolean hasEnded(StreamOwner owner) {
+        return false;
+    }
+
     /** Calls {@code changed} soon after the ephemeral node of {@code owner} may have changed. */
     MetaStore.Watch watch(StreamOwner owner, Runnable changed, Loop loop);
 }

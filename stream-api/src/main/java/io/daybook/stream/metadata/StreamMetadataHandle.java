@@ -79,6 +79,19 @@ public final class StreamMetadataHandle {
     }
 
     /**
+     * Reads the metadata without a quorum, so the result may be stale, and is null if the stream is unknown. A later
+     * {@link #change} starts from it. Fails with Unavailable after {@code deadline}.
+     */
+    public Promise<@Nullable StreamMetadata> readStale(Deadline deadline) {
+        return this.<@Nullable StreamMetadata>retry("a read", Outcome.NOT_APPLIED, deadline, () -> true, () -> {
+            long session = store.sessionId();
+            return store.read(stream, loop)
+                    .<@Nullable StreamMetadata>thenApply(found ->
+                            found == null ? null : cacheIfNewer(found, session).value());
+        });
+    }
+
+    /**
      * Applies a mutation, and completes with metadata that shows its effect. Fails with the mutation's refusal, Deleted
      * or LimitExceeded. Fails with Unavailable and an unknown outcome once {@code deadline} has passed or
      * {@code keepRetrying} returns false.
@@ -125,12 +138,12 @@ public final class StreamMetadataHandle {
         cachedSession = session;
     }
 
-    private Promise<StreamMetadata> retry(
+    private <T extends @Nullable Object> Promise<T> retry(
             String operation,
             Outcome outcome,
             Deadline deadline,
             BooleanSupplier keepRetrying,
-            Supplier<Promise<StreamMetadata>> attempt) {
+            Supplier<Promise<T>> attempt) {
         Predicate<Throwable> isRetryable = failure -> failure instanceof MetaException meta
                 && meta.kind() != Kind.REFUSED
                 && meta.kind() != Kind.NO_NODE
@@ -152,13 +165,17 @@ public final class StreamMetadataHandle {
                 cachedMetadata = null;
                 throw new StreamException.Deleted(Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream));
             }
-            // Another operation may have cached a newer version in the meantime.
-            Versioned<StreamMetadata> known = cached();
-            if (known == null || known.version() < found.version()) {
-                cache(found, session);
-            }
-            return found;
+            return cacheIfNewer(found, session);
         });
+    }
+
+    /** Another operation may have cached a newer version during the read. */
+    private Versioned<StreamMetadata> cacheIfNewer(Versioned<StreamMetadata> found, long session) {
+        Versioned<StreamMetadata> known = cached();
+        if (known == null || known.version() < found.version()) {
+            cache(found, session);
+        }
+        return found;
     }
 
     /** One mutation, with the state that its attempts share. */

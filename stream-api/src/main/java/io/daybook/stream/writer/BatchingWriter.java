@@ -134,6 +134,11 @@ final class BatchingWriter implements StreamWriter {
                 (done, loopEnded) -> chain.end(env::closedFailure, env.closedFailure(Outcome.UNKNOWN), false));
     }
 
+    /** Starts writing to a segment that the acquisition has opened. Must be called on the loop, before any append. */
+    void startIn(SegmentLedgers.Successor first) {
+        chain.startIn(first);
+    }
+
     // ---- methods for any thread
 
     @Override

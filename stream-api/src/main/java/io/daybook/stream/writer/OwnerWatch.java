@@ -8,6 +8,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -73,11 +74,14 @@ final class OwnerWatch {
                 "reading the settings of stream " + env.name(),
                 () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
                 this::read);
-        // No initial read is needed: the owner's first metadata write, which opens a segment, triggers the watch.
-        this.watch = env.metadataStore().watch(this::onChanged);
+        this.watch = env.metadataStore().watch(this::readNow);
     }
 
-    private void onChanged() {
+    /**
+     * Reads the metadata again. The write that opens the first segment triggers this, and so reveals a change between
+     * the claim and the start of the watch. If that write was earlier, the writer must call it.
+     */
+    void readNow() {
         changes++;
         confirmedEpoch = MetaStore.NO_EVENTS;
         reads.trigger();
@@ -125,9 +129,16 @@ final class OwnerWatch {
         upToDate = false;
         long changesBefore = changes;
         long epoch = env.metadataStore().eventEpoch();
-        return env.metadataStore()
-                .read(env.deadline(READ_TIMEOUT))
-                .thenAccept(stream -> {
+        StreamMetadataHandle store = env.metadataStore();
+        Deadline deadline = env.deadline(READ_TIMEOUT);
+        // While the events are complete, every change that a stale read misses will be reported after it.
+        Promise<StreamMetadata> read = epoch > 0
+                ? store.readStale(deadline)
+                        .thenCompose(found -> found != null && store.eventEpoch() == epoch
+                                ? env.loop().completed(found)
+                                : store.read(deadline))
+                : store.read(deadline);
+        return read.thenAccept(stream -> {
                     boolean confirmed =
                             changes == changesBefore && env.mutations().ownerRefusal(stream) == null;
                     confirmedEpoch = confirmed ? epoch : MetaStore.NO_EVENTS;

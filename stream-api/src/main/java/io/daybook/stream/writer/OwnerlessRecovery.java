@@ -1,7 +1,6 @@
 package io.daybook.stream.writer;
 
 import io.daybook.base.error.Check;
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
@@ -11,16 +10,11 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
-import io.daybook.stream.metadata.SegmentEnding;
-import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
-import io.daybook.stream.record.TailState;
-import java.util.ArrayList;
-import java.util.List;
 
 /**
  * Recovers the segments that were left open in a stream that has no owner, without claiming the stream. A writer that
@@ -29,26 +23,22 @@ import java.util.List;
  * <p>Thread safety: confined to one loop.
  */
 public final class OwnerlessRecovery {
-    private final SegmentRecovery recovery;
-    private final List<SegmentEnding> endings = new ArrayList<>();
-    private TailState tail;
-    private long sealedOffset = -1;
-
-    private OwnerlessRecovery(SegmentRecovery recovery, StreamMetadata stream) {
-        this.recovery = recovery;
-        this.tail = stream.tail().at(stream.endOfEnded());
-    }
+    private OwnerlessRecovery() {}
 
     /** Fences and closes the ledgers, and completes with the mutation that records how the segments ended. */
     public static Promise<Mutation> run(
             StreamMetadata stream, LedgerClient ledgers, UpkeepMutations mutations, CheckedClock clock, Loop loop) {
         Check.state(stream.owner() == null, "stream %s has an owner", stream.name());
-        OwnerlessRecovery run = new OwnerlessRecovery(
-                new SegmentRecovery(null, ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream), stream);
-        List<SegmentInfo> openSegments = stream.unended();
-        return Async.forEach(loop, openSegments, 1, run::recover)
-                .thenApply(done -> mutations.endAbandoned(
-                        stream.epoch(), run.endings, run.tail, run.sealedOffset, clock.latestMillis()));
+        return new SegmentRecovery(null, ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream)
+                .recoverUnended()
+                .thenApply(ends -> mutations.endAbandoned(
+                        stream.epoch(),
+                        ends.endings(),
+                        ends.last() == null
+                                ? stream.tail().at(stream.endOfEnded())
+                                : ends.last().state(),
+                        ends.sealedOffset(),
+                        clock.latestMillis()));
     }
 
     /** Reads a stream's metadata. If it has open segments and no owner, recovers them and stores the result. */
@@ -71,17 +61,6 @@ public final class OwnerlessRecovery {
                                         .formatted(stream.name(), failure.getMessage()),
                                 failure);
                     });
-        });
-    }
-
-    private Promise<Void> recover(SegmentInfo segment) {
-        return recovery.recover(segment, tail.nextOffset()).thenAccept(recovered -> {
-            endings.add(recovered.ending());
-            SegmentRecovery.Tail last = recovered.last();
-            if (last != null) {
-                tail = last.state();
-                sealedOffset = recovered.sealedOffset();
-            }
         });
     }
 }

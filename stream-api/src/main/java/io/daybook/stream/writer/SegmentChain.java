@@ -45,7 +45,8 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * state      batches   work in progress                                        next states
- * EMPTY      wait      none; the first batch opens a segment                   OPENING, RELEASING
+ * EMPTY      wait      none; the first batch opens a segment                   OPENING, WRITING,
+ *                                                                              RELEASING
  * OPENING    wait      creating a ledger and adding it to the metadata         WRITING
  * WRITING    are sent  none, or a background metadata update (metadataBusy)    ENDING, REPAIRING
  * ENDING     wait      writing the segment's end marker                        WRITING, RELEASING,
@@ -192,6 +193,13 @@ final class SegmentChain implements OwnerLease.Listener {
             state = State.OPENING;
             open(null);
         }
+    }
+
+    /** Starts in a segment that is already listed as open. */
+    void startIn(Successor first) {
+        stalls.onWork();
+        watch.readNow();
+        switchTo(first);
     }
 
     /** Returns whether another batch can be sent now. */

@@ -3,9 +3,11 @@ package io.daybook.stream.writer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.daybook.base.error.Check;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerClient;
@@ -23,15 +25,19 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.TailState;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,9 +53,11 @@ public final class SegmentLedgers {
     // The keys of a ledger's custom metadata.
     private static final String STREAM = StreamEpochs.STREAM_KEY;
     private static final String EPOCH = StreamEpochs.EPOCH_KEY;
-    private static final long OPEN_BACKOFF_NANOS_MIN = 50_000_000;
-    private static final long OPEN_BACKOFF_NANOS_MAX = 2_000_000_000;
+    private static final Backoff OPEN_BACKOFF = Backoff.exponential(Duration.ofMillis(50), Duration.ofSeconds(2));
     private static final long CLOSE_RETRY_NANOS = 200_000_000;
+
+    /** How long the bookies of a new cluster get to start, before the cluster counts as too small for a stream. */
+    private static final Duration CLUSTER_START_TIME = Duration.ofSeconds(3);
 
     private final WriterEnvironment env;
     private final Loop loop;
@@ -77,123 +85,88 @@ public final class SegmentLedgers {
      * seconds if the cluster is too small for the replication.
      */
     Promise<Successor> open(@Nullable SegmentWriter old, TailState from) {
-        Promise<Successor> opened = loop.promise();
-        open(old, from, env.deadline(env.settings().repairGiveUp()), OPEN_BACKOFF_NANOS_MIN, opened);
-        return opened;
-    }
-
-    private void open(
-            @Nullable SegmentWriter old,
-            TailState from,
-            Deadline deadline,
-            long backoffNanos,
-            Promise<Successor> opened) {
-        Futures.whenDone(create(), loop, (created, failure) -> {
-            if (created == null) {
-                boolean firstAttempt = backoffNanos == OPEN_BACKOFF_NANOS_MIN;
-                if (firstAttempt && !stopped && failure != null) {
-                    LOG.warn(
-                            "stream={} cannot open a segment; appends wait while it retries: {}",
-                            env.name(),
-                            failure.getMessage());
-                }
-                if (old == null
-                        && backoffNanos == OPEN_BACKOFF_NANOS_MAX
-                        && failure instanceof LedgerException.NotEnoughBookies) {
-                    // The first seconds are left for a cluster whose bookies are starting for the first time.
-                    ReplicationCheck.require(
-                                    env.ledgers(), env.name(), env.config().replication(), loop)
-                            .onComplete(
-                                    possible -> openLater(old, from, deadline, backoffNanos, opened, failure),
-                                    opened::completeExceptionally);
-                } else {
-                    openLater(old, from, deadline, backoffNanos, opened, failure);
-                }
-                return;
-            }
-            LedgerId ledger = created.ledger().ledger();
-            Promise<StreamMetadata> listed = updates.submit(() -> old == null
-                    ? env.mutations().openSegment(created.seq(), ledger, from.nextOffset(), env.nowMillis())
-                    : env.mutations().replaceSegment(old.ending(), created.seq(), ledger, from, env.nowMillis()));
-            Futures.whenDone(listed, loop, (streamMetadata, updateFailure) -> {
-                if (streamMetadata == null) {
-                    discard(created.ledger());
-                    openLater(old, from, deadline, backoffNanos, opened, updateFailure);
-                } else {
-                    opened.complete(created);
-                }
-            });
-        });
-    }
-
-    private void openLater(
-            @Nullable SegmentWriter old,
-            TailState from,
-            Deadline deadline,
-            long backoffNanos,
-            Promise<Successor> opened,
-            @Nullable Throwable failure) {
-        if (stopped || deadline.expired(loop.clock())) {
-            opened.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-        } else {
-            long next = Math.min(OPEN_BACKOFF_NANOS_MAX, backoffNanos * 2);
-            loop.schedule(backoffNanos, () -> open(old, from, deadline, next, opened));
-        }
+        Deadline checkReplication = env.deadline(CLUSTER_START_TIME);
+        AtomicBoolean warned = new AtomicBoolean();
+        return Retry.until(
+                loop,
+                env.deadline(env.settings().repairGiveUp()),
+                OPEN_BACKOFF,
+                failure -> !stopped && !(failure instanceof StreamException.Unavailable tooFew && tooFew.isFinal()),
+                () -> create().recoverWith(LedgerException.class, failure -> {
+                            if (!stopped && !warned.getAndSet(true)) {
+                                LOG.warn(
+                                        "stream={} cannot open a segment; appends wait while it retries: {}",
+                                        env.name(),
+                                        failure.getMessage());
+                            }
+                            return old == null
+                                            && failure instanceof LedgerException.NotEnoughBookies
+                                            && checkReplication.expired(loop.clock())
+                                    ? ReplicationCheck.require(
+                                                    env.ledgers(),
+                                                    env.name(),
+                                                    env.config().replication(),
+                                                    loop)
+                                            .thenCompose(possible -> loop.failed(failure))
+                                    : loop.failed(failure);
+                        })
+                        .thenCompose(created -> list(
+                                created,
+                                ledger -> old == null
+                                        ? env.mutations()
+                                                .openSegment(created.seq(), ledger, from.nextOffset(), env.nowMillis())
+                                        : env.mutations()
+                                                .replaceSegment(
+                                                        old.ending(), created.seq(), ledger, from, env.nowMillis()))));
     }
 
     /** Creates a ledger and adds it to the stream's metadata as the next segment, ahead of a roll. Does not retry. */
     Promise<Successor> prepare() {
-        Promise<Successor> prepared = loop.promise();
-        Futures.whenDone(create(), loop, (created, failure) -> {
-            if (created == null) {
-                prepared.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-                return;
-            }
-            LedgerWriter ledger = created.ledger();
+        return create().thenCompose(created -> {
             // Make the bookies load the ledger's metadata now. Otherwise the first records would have to wait for that
             // lookup, possibly during a ZooKeeper outage.
-            ledger.advanceLastAddConfirmed();
-            Promise<StreamMetadata> listed =
-                    updates.submit(() -> env.mutations().addNext(created.seq(), ledger.ledger(), env.nowMillis()));
-            Futures.whenDone(listed, loop, (streamMetadata, updateFailure) -> {
-                if (streamMetadata == null) {
-                    discard(ledger);
-                    prepared.completeExceptionally(
-                            updateFailure == null ? new IllegalStateException("no response") : updateFailure);
-                } else {
-                    prepared.complete(created);
-                }
-            });
+            created.ledger().advanceLastAddConfirmed();
+            return list(created, ledger -> env.mutations().addNext(created.seq(), ledger, env.nowMillis()));
         });
-        return prepared;
+    }
+
+    /** Adds a new ledger to the stream's metadata, and discards it if that fails. */
+    private Promise<Successor> list(Successor created, Function<LedgerId, Mutation> change) {
+        return updates.submit(() -> change.apply(created.ledger().ledger()))
+                .thenApply(listed -> created)
+                .whenComplete((listed, failure) -> {
+                    if (failure != null) {
+                        discard(created.ledger());
+                    }
+                });
+    }
+
+    private Promise<Successor> create() {
+        return create(
+                        env.ledgers(),
+                        env.namespace(),
+                        updates.metadata(),
+                        env.config(),
+                        env.mutations().epoch(),
+                        loop)
+                .thenApply(created -> {
+                    if (stopped) {
+                        discard(created.ledger());
+                        throw writerEnded();
+                    }
+                    return created;
+                });
     }
 
     /**
      * Creates a ledger for the next segment, without adding it to the stream's metadata. The ledger's custom metadata
      * allows a stream to be reconstructed from its ledgers. Does not retry.
      */
-    private Promise<Successor> create() {
-        long seq = updates.metadata().nextSeq();
-        StreamConfig config = env.config();
-        LedgerOptions ledgerOptions = options(
-                        env.namespace(),
-                        env.stream(),
-                        config,
-                        seq,
-                        env.mutations().epoch())
-                .withLoop(loop);
-        Promise<Successor> created = loop.promise();
-        Futures.whenDone(env.ledgers().createWithAckQuorum(ledgerOptions), loop, (ledger, failure) -> {
-            if (ledger == null) {
-                created.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-            } else if (stopped) {
-                discard(ledger);
-                created.completeExceptionally(writerEnded());
-            } else {
-                created.complete(new Successor(seq, ledger, config));
-            }
-        });
-        return created;
+    static Promise<Successor> create(
+            LedgerClient ledgers, String namespace, StreamMetadata stream, StreamConfig config, long epoch, Loop loop) {
+        LedgerOptions options = options(namespace, stream.id(), config, stream.nextSeq(), epoch);
+        return loop.<LedgerWriter>adopt(ledgers.createWithAckQuorum(options.withLoop(loop)))
+                .thenApply(ledger -> new Successor(stream.nextSeq(), ledger, config));
     }
 
     /** Returns the options of a segment's ledger, with the custom metadata that names the segment. */
@@ -333,15 +306,20 @@ public final class SegmentLedgers {
         LedgerId id = ledger.ledger();
         Futures.whenDone(updates.read(), loop, (streamMetadata, failure) -> {
             if (streamMetadata != null && !streamMetadata.references(id)) {
-                Futures.whenDone(env.ledgers().delete(id, options), loop, (deleted, deleteFailure) -> {
-                    if (deleteFailure != null) {
-                        LOG.warn("an unused ledger was not deleted: {} ledger={}", deleteFailure.getMessage(), id);
-                    }
-                });
+                deleteUnused(env.ledgers(), id, loop);
             } else if (failure != null) {
                 LOG.warn("an unused ledger was not deleted: {} ledger={}", failure.getMessage(), id);
             }
         });
+    }
+
+    /** Deletes a ledger that was never listed, in the background. After a failure, the janitor deletes it. */
+    static void deleteUnused(LedgerClient ledgers, LedgerId id, Loop loop) {
+        loop.adopt(ledgers.delete(id, OpenOptions.DEFAULT.withLoop(loop)))
+                .onComplete(
+                        deleted -> {},
+                        failure ->
+                                LOG.warn("an unused ledger was not deleted: {} ledger={}", failure.getMessage(), id));
     }
 
     /** Stops all retries, because the writer has stopped. */

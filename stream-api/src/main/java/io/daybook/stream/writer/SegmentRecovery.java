@@ -1,8 +1,8 @@
 package io.daybook.stream.writer;
 
+import io.daybook.base.config.Durations;
 import io.daybook.base.error.ShellQuoting;
 import io.daybook.base.exec.Backoff;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
@@ -26,6 +26,7 @@ import io.daybook.stream.record.TailState;
 import io.daybook.stream.source.SegmentSource;
 import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -78,47 +79,61 @@ final class SegmentRecovery {
      * @param last the state after the segment's last batch, or null if its ledger is empty
      * @param sealedOffset the offset at which the segment seals the stream, or −1
      */
-    record RecoveredSegment(SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
+    private record RecoveredSegment(
+            SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
 
     /** The state that the next batch continues from. */
     record Tail(TailState state, ProducerTable producers) {}
 
-    /** Fences and closes the ledger of {@code segment}, which must start at offset {@code start}. */
-    Promise<RecoveredSegment> recover(SegmentInfo segment, long start) {
-        Promise<RecoveredSegment> result = loop.promise();
-        Futures.whenDone(SegmentLedgers.takeOver(ledgers, metadata.id(), segment, options), loop, (reader, failure) -> {
-            if (reader == null) {
-                result.completeExceptionally(translateFailure(segment, failure));
-                return;
-            }
-            long last = reader.lastAddConfirmed();
-            if (last < 0) {
-                reader.close();
-                result.complete(new RecoveredSegment(
-                        new SegmentEnding(segment.seq(), start, start, -1, 0, 0, 0, 0, true), null, -1));
-                return;
-            }
-            long length = reader.metadata().length();
-            CompletableFuture<RecoveredSegment> examined = readFirstAndLast(reader, last)
-                    .thenCompose(firstAndLast -> {
-                        try (firstAndLast) {
-                            return examine(segment, start, last, length, firstAndLast, reader);
-                        }
-                    });
-            Futures.whenDone(examined, loop, (recovered, readFailure) -> {
-                reader.close();
-                complete(result, recovered, segment, readFailure);
-            });
-        });
-        return result;
+    /**
+     * The result of recovering the segments that have not ended.
+     *
+     * @param last the state after the last batch, or null if all their ledgers are empty
+     * @param sealedOffset the offset at which they seal the stream, or −1
+     */
+    record Ends(List<SegmentEnding> endings, @Nullable Tail last, long sealedOffset) {
+        private Ends followedBy(RecoveredSegment next) {
+            List<SegmentEnding> all = new ArrayList<>(endings);
+            all.add(next.ending());
+            return next.last() == null
+                    ? new Ends(all, last, sealedOffset)
+                    : new Ends(all, next.last(), next.sealedOffset());
+        }
     }
 
-    private <T> void complete(Promise<T> promise, @Nullable T value, SegmentInfo segment, @Nullable Throwable failure) {
-        if (value != null) {
-            promise.complete(value);
-        } else {
-            promise.completeExceptionally(translateFailure(segment, failure));
+    /** Fences and closes the ledgers of the open segment and the prepared one, in this order. */
+    Promise<Ends> recoverUnended() {
+        Promise<Ends> ends = loop.completed(new Ends(List.of(), null, -1));
+        for (SegmentInfo segment : metadata.unended()) {
+            ends = ends.thenCompose(before -> recover(
+                            segment,
+                            before.last() == null
+                                    ? metadata.endOfEnded()
+                                    : before.last().state().nextOffset())
+                    .thenApply(before::followedBy));
         }
+        return ends;
+    }
+
+    /** Fences and closes the ledger of {@code segment}, which must start at offset {@code start}. */
+    private Promise<RecoveredSegment> recover(SegmentInfo segment, long start) {
+        return loop.<LedgerReader>adopt(SegmentLedgers.takeOver(ledgers, metadata.id(), segment, options))
+                .thenCompose(reader -> findEnd(segment, start, reader).whenComplete((end, failure) -> reader.close()))
+                .recoverWith(LedgerException.class, failure -> loop.failed(translateFailure(segment, failure)));
+    }
+
+    private Promise<RecoveredSegment> findEnd(SegmentInfo segment, long start, LedgerReader reader) {
+        long last = reader.lastAddConfirmed();
+        if (last < 0) {
+            return loop.completed(new RecoveredSegment(
+                    new SegmentEnding(segment.seq(), start, start, -1, 0, 0, 0, 0, true), null, -1));
+        }
+        long length = reader.metadata().length();
+        return readFirstAndLast(reader, last).thenCompose(firstAndLast -> {
+            try (firstAndLast) {
+                return examine(segment, start, last, length, firstAndLast, reader);
+            }
+        });
     }
 
     /** Finds the state after the last closed or lost segment, or the initial state if there is none. */
@@ -235,18 +250,22 @@ final class SegmentRecovery {
         }
     }
 
-    private CompletableFuture<LedgerEntries> readFirstAndLast(LedgerReader reader, long last) {
-        CompletableFuture<LedgerEntries> first = reader.read(0, 0);
-        return last == 0
-                ? first
-                : first.thenCompose(head -> reader.read(last, last).handle((tail, failure) -> {
+    private Promise<LedgerEntries> readFirstAndLast(LedgerReader reader, long last) {
+        Promise<LedgerEntries> first = loop.adopt(reader.read(0, 0));
+        if (last == 0) {
+            return first;
+        }
+        Promise<LedgerEntries> second = loop.adopt(reader.read(last, last));
+        return first.thenCombine(
+                        second,
+                        (head, tail) -> new LedgerEntries(
+                                List.of(head.entries().get(0), tail.entries().get(0))))
+                .whenComplete((both, failure) -> {
                     if (failure != null) {
-                        head.close();
-                        throw new CompletionException(Futures.cause(failure));
+                        first.thenAccept(LedgerEntries::close);
+                        second.thenAccept(LedgerEntries::close);
                     }
-                    return new LedgerEntries(
-                            List.of(head.entries().get(0), tail.entries().get(0)));
-                }));
+                });
     }
 
     private CompletableFuture<RecoveredSegment> examine(
@@ -320,6 +339,19 @@ final class SegmentRecovery {
         }
     }
 
+    /** Returns the failure of a writer that has retried {@code segment} for {@code timeout}. */
+    StreamException timedOut(@Nullable SegmentInfo segment, Duration timeout, Throwable failure) {
+        return new StreamException.Unavailable(
+                StreamException.Outcome.NOT_APPLIED,
+                "stream %s could not be recovered within %s: %s%s"
+                        .formatted(
+                                metadata.name(),
+                                Durations.format(timeout),
+                                failure.getMessage(),
+                                advice(segment, failure)),
+                failure);
+    }
+
     /** Returns advice for an operator about a persistent {@code failure} in {@code segment}, or an empty string. */
     String advice(@Nullable SegmentInfo segment, @Nullable Throwable failure) {
         boolean bookiesMissing = (failure instanceof LedgerException.ReadFailed
@@ -341,11 +373,11 @@ final class SegmentRecovery {
                         .formatted(ShellQuoting.quote(metadata.name()), culprit.seq());
     }
 
-    private Throwable translateFailure(SegmentInfo segment, @Nullable Throwable failure) {
+    private Throwable translateFailure(SegmentInfo segment, LedgerException failure) {
         if (failure instanceof LedgerException.NoSuchLedger || failure instanceof LedgerException.DataLost) {
             return new StreamException.DataLost("%s of stream %s cannot be recovered: %s%s"
                     .formatted(segment, metadata.name(), failure.getMessage(), advice(segment)));
         }
-        return failure == null ? new IllegalStateException("no response") : failure;
+        return failure;
     }
 }

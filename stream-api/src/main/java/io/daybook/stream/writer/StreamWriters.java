@@ -248,6 +248,9 @@ public final class StreamWriters {
                     }
                     claims.end(acquired.mutations().self());
                 });
+                if (acquired.first() != null) {
+                    writer.startIn(acquired.first());
+                }
                 if (cutOff) {
                     // setCutOff() may have missed both the acquisition and the writer.
                     writer.giveUp(CUT_OFF);

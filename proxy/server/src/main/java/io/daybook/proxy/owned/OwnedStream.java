@@ -1,6 +1,7 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,9 @@ final class OwnedStream {
 
     /** The URL of the owner for whose end the acquisition waits, or the empty string. */
     String deadProxy = "";
+
+    /** Changes when an append starts to wait. A stream that is only recovered for its readers needs no segment. */
+    WriterClaim claim = WriterClaim.SHARED;
 
     int requestsInFlight;
     long acquiredNanos;

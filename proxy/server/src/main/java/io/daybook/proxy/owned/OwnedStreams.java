@@ -17,6 +17,7 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
@@ -215,30 +216,37 @@ public final class OwnedStreams implements AutoCloseable {
      * @param bytes how much memory the request holds while it waits
      */
     public CompletableFuture<Target> identify(Target stream, long bytes) {
-        if (stream.id() != 0) {
-            return CompletableFuture.completedFuture(stream);
-        }
+        return stream.id() != 0
+                ? CompletableFuture.completedFuture(stream)
+                : lookUp(stream, bytes, name -> namespace.open(name).thenApply(LogStream::id));
+    }
+
+    private CompletableFuture<Target> lookUp(
+            Target stream, long bytes, Function<String, CompletableFuture<StreamId>> lookup) {
         if (!waiting.tryReserveLookup(bytes)) {
             return CompletableFuture.failedFuture(waiting.reject(stream.name()));
         }
-        return namespace
-                .open(stream.name())
-                .whenComplete((found, failure) -> waiting.releaseLookup(bytes))
-                .thenApply(found -> stream.withId(found.id().value()));
+        return lookup.apply(stream.name())
+                .whenComplete((id, failure) -> waiting.releaseLookup(bytes))
+                .thenApply(id -> stream.withId(id.value()));
     }
 
     /**
-     * Runs {@code attempt} with a target that has an id. If that id comes from an owned stream, and turns out to be outdated,
-     * runs it again.
+     * Runs {@code attempt} with a target that has an id. An id that the caller did not give may be outdated, in which
+     * case the attempt fails as not applied, and runs again with the current id.
      *
      * @param bytes how much memory the request holds while it waits
      */
     public <T> CompletableFuture<T> withId(Target stream, long bytes, Function<Target, CompletableFuture<T>> attempt) {
-        Long owned = stream.id() == 0 ? ownedIds.get(stream.name()) : null;
-        return owned == null
-                ? identify(stream, bytes).thenCompose(attempt)
-                : attempt.apply(stream.withId(owned))
-                        .exceptionallyCompose(failure -> repeatIfNameMoved(stream, owned, failure, bytes, attempt));
+        if (stream.id() != 0) {
+            return attempt.apply(stream);
+        }
+        Function<Target, CompletableFuture<T>> checked = target -> attempt.apply(target)
+                .exceptionallyCompose(failure -> repeatIfNameMoved(stream, target.id(), failure, bytes, attempt));
+        Long owned = ownedIds.get(stream.name());
+        return owned != null
+                ? checked.apply(stream.withId(owned))
+                : lookUp(stream, bytes, namespace.cache()::recentId).thenCompose(checked);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.StreamName;
 import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
@@ -27,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,7 +156,7 @@ final class OwnershipTable {
      * loop task, so that the caller can first add its waiter.
      *
      * @param first the initial state: OFFERING to offer the stream to the preferred proxies first, or OPENING to open
-     *     it directly. OPENING requires that the caller has just resolved the name to the target's id.
+     *     it directly
      */
     OwnedStream acquire(Target target, State first) {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), first);
@@ -164,7 +166,7 @@ final class OwnershipTable {
         Async.delay(loop, Duration.ZERO)
                 .thenCompose(started -> previousWriter)
                 .thenCompose(released -> offerToPreferredProxies(target, stream))
-                .thenCompose(declined -> open(target, stream, first == State.OPENING))
+                .thenCompose(declined -> open(target, stream))
                 .onComplete(writer -> onOpened(stream, writer), failure -> onReleased(stream, failure));
         return stream;
     }
@@ -177,9 +179,10 @@ final class OwnershipTable {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), State.OPENING);
         streams.put(stream.name, stream);
         return closing.getOrDefault(stream.name, loop.completed(null))
-                .thenCompose(released -> findAndCharge(stream, false))
-                .thenCompose(found -> loop.<StreamWriter>adopt(
-                        found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch))))
+                .thenCompose(released -> chargeAndOpen(
+                        stream,
+                        found -> loop.adopt(
+                                found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch)))))
                 .thenApply(writer -> {
                     Takeover takeover = new Takeover(writer.epoch(), writer.committedTail());
                     onOpened(stream, writer);
@@ -192,24 +195,35 @@ final class OwnershipTable {
                 });
     }
 
-    /** Reserves the memory of a stream that is about to be opened, and checks its name unless that was just resolved. */
-    private Promise<LogStream> findAndCharge(OwnedStream stream, boolean resolved) {
+    /**
+     * Reserves the memory of a stream, and opens its writer. The claim checks that the stream has its name, so the name
+     * is looked up only to explain a failure, or if this table has the stream under another name.
+     */
+    private Promise<StreamWriter> chargeAndOpen(OwnedStream stream, Function<LogStream, Promise<StreamWriter>> open) {
+        // Clients must not reach a system stream by its id.
+        StreamName name = new StreamName(stream.name);
         releaseExcess(1);
         stream.charged = memory.tryOwn();
         if (!stream.charged) {
             return loop.failed(memory.rejection());
         }
-        Promise<LogStream> named = resolved
-                ? loop.completed(namespace.stream(stream.name, new StreamId(stream.id), OptionalLong.empty()))
-                : find(stream);
-        return named.thenApply(found -> {
-            OwnedStream renamed = byId.get(stream.id);
-            if (renamed != null) {
-                // The watch has not reported the rename yet.
-                release(renamed);
-            }
-            return found;
-        });
+        if (byId.containsKey(stream.id)) {
+            return find(stream).thenCompose(found -> {
+                OwnedStream renamed = byId.get(stream.id);
+                if (renamed != null) {
+                    // The watch has not reported the rename yet.
+                    release(renamed);
+                }
+                return open.apply(found);
+            });
+        }
+        return open.apply(namespace.stream(name.value(), new StreamId(stream.id), OptionalLong.empty()))
+                .recoverWith(
+                        StreamException.class,
+                        failure -> failure instanceof StreamException.NotFound
+                                        || failure instanceof StreamException.Deleted
+                                ? find(stream).thenCompose(found -> loop.failed(failure))
+                                : loop.failed(failure));
     }
 
     private Promise<LogStream> find(OwnedStream stream) {
@@ -247,10 +261,10 @@ final class OwnershipTable {
                 });
     }
 
-    private Promise<StreamWriter> open(Target target, OwnedStream stream, boolean resolved) {
+    private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
         Promise<StreamWriter> opened =
-                findAndCharge(stream, resolved).thenCompose(found -> opener.open(found, target.deadProxy(), loop));
+                chargeAndOpen(stream, found -> opener.open(found, () -> stream.claim, target.deadProxy(), loop));
         return opened.whenComplete((writer, thrown) ->
                 openBackoff.recordAttempt(stream.name, stream.id, thrown == null ? null : Futures.cause(thrown)));
     }

@@ -8,6 +8,7 @@ import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.metadata.Leadership;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,6 +123,9 @@ final class StreamShard {
             request.response()
                     .completeExceptionally(budget.reject(request.target().name()));
         } else {
+            if (request.bytes() > 0) {
+                owned.claim = WriterClaim.SHARED_FOR_APPENDS;
+            }
             owned.waiters.add(() -> {
                 budget.release(request.bytes());
                 StreamWriter writer = owned.writer;

@@ -11,6 +11,8 @@ import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.WriterClaim;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,8 +86,12 @@ public final class StreamTransfers {
                 throw Refusals.draining();
             }
             // The id of the stream selects its loop.
-            return loop.<LogStream>adopt(namespace.open(name)).thenCompose(found -> {
-                Target target = Target.named(name).withId(found.id().value());
+            // The id of an offered stream may be outdated. The offer then fails, and its sender opens the stream.
+            CompletableFuture<StreamId> lookup = handedOver
+                    ? namespace.open(name).thenApply(LogStream::id)
+                    : namespace.cache().recentId(name);
+            return loop.<StreamId>adopt(lookup).thenCompose(id -> {
+                Target target = Target.named(name).withId(id.value());
                 OwnershipTable table = tables.of(target.id());
                 return Async.on(table.loop(), () -> take(table, target, handedOver));
             });
@@ -102,6 +108,9 @@ public final class StreamTransfers {
         OwnedStream stream = existing != null ? existing : table.acquire(target, State.OPENING);
         if (stream.state == State.OWNED) {
             return table.loop().completed(null);
+        }
+        if (handedOver) {
+            stream.claim = WriterClaim.SHARED_FOR_APPENDS;
         }
         Promise<Void> settled = table.loop().promise();
         stream.waiters.add(() -> settled.complete(null));

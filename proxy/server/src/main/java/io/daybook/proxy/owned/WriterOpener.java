@@ -7,11 +7,13 @@ import io.daybook.base.time.Deadline;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
+import java.util.function.Supplier;
 
 /**
  * Opens the writers of a proxy, and waits for owners that may soon be gone. Only some streams are recovered at a time. Otherwise the
@@ -49,19 +51,23 @@ final class WriterOpener {
      * Opens a writer. If a live proxy owns the stream, fails without waiting for it, so that the client can be redirected. Waits
      * for any other owner to release the stream.
      *
+     * @param claim is called when the stream's turn has come
      * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
      */
-    Promise<StreamWriter> open(LogStream stream, String deadProxy, Loop loop) {
-        return openWithPermit(stream, loop).recoverWith(StreamException.Owned.class, other -> {
+    Promise<StreamWriter> open(LogStream stream, Supplier<WriterClaim> claim, String deadProxy, Loop loop) {
+        Supplier<Promise<StreamWriter>> attempt =
+                () -> recoveries.newTicket(loop).run(() -> stream.openWriter(WriterOptions.DEFAULT, claim.get()));
+        return attempt.get().recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
             if (owner.isEmpty()) {
                 return loop.failed(other);
             }
             if (!Redirects.isProxy(owner) || other.owner().instanceId().equals(instanceId)) {
-                return loop.adopt(stream.openWriter(WriterOptions.waiting(DIRECT_OWNER_TIMEOUT), WriterClaim.SHARED));
+                return loop.adopt(stream.openWriter(WriterOptions.waiting(DIRECT_OWNER_TIMEOUT), claim.get()));
             }
             return owner.equals(self) || owner.equals(deadProxy)
-                    ? openAfter(other.owner(), stream, Deadline.after(loop.clock(), DEAD_OWNER_TIMEOUT), loop)
+                    ? openAfter(
+                            other.owner(), stream.id(), attempt, Deadline.after(loop.clock(), DEAD_OWNER_TIMEOUT), loop)
                     : loop.failed(other);
         });
     }
@@ -72,17 +78,14 @@ final class WriterOpener {
     }
 
     /** Fails with Owned as soon as the owner responds, or another process has acquired the stream. */
-    private Promise<StreamWriter> openAfter(StreamOwner dead, LogStream stream, Deadline deadline, Loop loop) {
-        return loop.<Boolean>adopt(waits.await(stream.id(), dead))
-                .thenCompose(unreachable -> openWithPermit(stream, loop)
+    private Promise<StreamWriter> openAfter(
+            StreamOwner dead, StreamId stream, Supplier<Promise<StreamWriter>> attempt, Deadline deadline, Loop loop) {
+        return loop.<Boolean>adopt(waits.await(stream, dead))
+                .thenCompose(unreachable -> attempt.get()
                         .recoverWith(
                                 StreamException.Owned.class,
                                 other -> unreachable && other.owner().equals(dead) && !deadline.expired(loop.clock())
-                                        ? openAfter(dead, stream, deadline, loop)
+                                        ? openAfter(dead, stream, attempt, deadline, loop)
                                         : loop.failed(other)));
-    }
-
-    private Promise<StreamWriter> openWithPermit(LogStream stream, Loop loop) {
-        return recoveries.newTicket(loop).run(() -> stream.openWriter(WriterOptions.DEFAULT, WriterClaim.SHARED));
     }
 }

@@ -1,0 +1,240 @@
+package io.daybook.stream.writer;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.WriterClaim;
+import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.Leadership;
+import io.daybook.stream.metadata.NameWithdrawal;
+import io.daybook.stream.metadata.Ownership;
+import io.daybook.stream.metadata.StreamAccess;
+import io.daybook.stream.metadata.StreamAccess.Operation;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.UpkeepMutations;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Waits until a new writer may claim a stream: it has no live owner, or the writer displaces that owner. An instance
+ * serves one {@link SegmentAcquisition}, which calls it again if another process claims the stream first.
+ *
+ * <p>Thread safety: confined to the stream's loop.
+ */
+final class OwnerWait {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnerWait.class);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners. */
+    private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(3);
+
+    /** How long a proxy waits for a rename or deletion that has begun. Its claim then makes that command start again. */
+    private static final Duration WITHDRAWAL_TIMEOUT = Duration.ofSeconds(5);
+
+    private final StreamMetadataHandle store;
+    private final Ownership ownership;
+    private final Claims claims;
+    private final Duration readTimeout;
+    private final WriterOptions options;
+    private final WriterClaim role;
+    private final @Nullable String name;
+    private final Loop loop;
+    private final Deadline waitUntil;
+    private final Deadline yieldUntil;
+    private Deadline nextReleaseRequest;
+    private @Nullable Deadline withdrawalUntil;
+    private boolean stopped;
+
+    /** @param name the name that the stream must have, or null */
+    OwnerWait(
+            StreamMetadataHandle store,
+            Ownership ownership,
+            Claims claims,
+            Duration readTimeout,
+            WriterOptions options,
+            WriterClaim role,
+            @Nullable String name,
+            Loop loop) {
+        this.store = store;
+        this.ownership = ownership;
+        this.claims = claims;
+        this.readTimeout = readTimeout;
+        this.options = options;
+        this.role = role;
+        this.name = name;
+        this.loop = loop;
+        this.waitUntil = Deadline.after(loop.clock(), options.waitMax());
+        this.yieldUntil = Deadline.after(loop.clock(), YIELD_TIMEOUT);
+        this.nextReleaseRequest = Deadline.after(loop.clock(), Duration.ZERO);
+    }
+
+    /**
+     * Completes with metadata on which a claim can be based. It may be stale, because the claim is a compare-and-set. A
+     * refusal or a wait is always based on a linearizable read.
+     */
+    Promise<StreamMetadata> first() {
+        return store.readStale(readDeadline())
+                .thenCompose(found -> found != null && isFree(found) ? loop.completed(found) : next());
+    }
+
+    /** Completes with current metadata on which a claim can be based. Fails with Owned, or with a {@link #refusal}. */
+    Promise<StreamMetadata> next() {
+        Promise<StreamMetadata> claimable = loop.promise();
+        poll(claimable);
+        return claimable;
+    }
+
+    /** Ends the polling. A pending promise then never completes. */
+    void stop() {
+        stopped = true;
+    }
+
+    /** Returns the reason why this writer must not claim the stream, whichever owner it has. */
+    @Nullable
+    StreamException refusal(StreamMetadata metadata) {
+        // This check comes first, because the other messages describe a stream that the caller may not be allowed to
+        // see.
+        if (name != null && !name.equals(metadata.name())) {
+            return new StreamException.NotFound("stream %s was renamed; look the name up again".formatted(name));
+        }
+        StreamException refusal = StreamAccess.refusal(metadata, Operation.OPEN_WRITER);
+        if (refusal != null) {
+            return refusal;
+        }
+        if (role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch())) {
+            return new StreamException.OwnershipLost(
+                    Outcome.NOT_APPLIED,
+                    metadata.owner(),
+                    "stream %s: the writer of epoch %d was replaced during an outage, and the stream is now at epoch %d; open a new writer, and read the new records before you append"
+                            .formatted(metadata.name(), role.epoch(), metadata.epoch()));
+        }
+        if (role.kind() == WriterClaim.Kind.FOR_CLIENT && metadata.epoch() != role.epoch()) {
+            return Leadership.staleTakeover(metadata.name(), metadata.epoch(), role.epoch());
+        }
+        return null;
+    }
+
+    /** Returns whether the stream can be claimed without a further request or a wait. */
+    private boolean isFree(StreamMetadata metadata) {
+        StreamOwner owner = metadata.owner();
+        return refusal(metadata) == null
+                && !NameWithdrawal.isMarked(metadata)
+                && (owner == null || displacesOwner(metadata) || ownership.hasEnded(owner));
+    }
+
+    /** A leader that returns takes the stream only from a proxy that has not appended, which may never become idle. */
+    private boolean displacesOwner(StreamMetadata metadata) {
+        return role.kind() == WriterClaim.Kind.RESUME
+                ? Leadership.hasAbsentLeader(metadata)
+                : options.mode() == WriterOptions.Mode.TAKE_OVER;
+    }
+
+    /** A standby polls for days, so each round is a new chain of promises. */
+    private void poll(Promise<StreamMetadata> claimable) {
+        if (stopped) {
+            return;
+        }
+        store.read(readDeadline())
+                .thenCompose(metadata -> isTaken(metadata).thenAccept(taken -> {
+                    if (taken || awaitsWithdrawal(metadata)) {
+                        awaitChange(taken ? metadata.owner() : null).thenRun(() -> poll(claimable));
+                    } else {
+                        claimable.complete(metadata);
+                    }
+                }))
+                .onComplete(done -> {}, claimable::completeExceptionally);
+    }
+
+    /** Completes with true if the writer has to wait for the owner, and fails if it must not wait. */
+    private Promise<Boolean> isTaken(StreamMetadata metadata) {
+        StreamException refusal = refusal(metadata);
+        StreamOwner owner = metadata.owner();
+        if (refusal != null) {
+            return loop.failed(refusal);
+        }
+        if (owner == null || displacesOwner(metadata)) {
+            return loop.completed(false);
+        }
+        return ownership
+                .isLive(owner, metadata.id(), loop)
+                .exceptionallyCompose(unknown -> mayWait(metadata) ? loop.completed(true) : loop.failed(unknown))
+                .thenApply(live -> {
+                    if (!live && !claims.isActive(owner)) {
+                        return false;
+                    }
+                    if (!mayWait(metadata)) {
+                        throw new StreamException.Owned(
+                                owner,
+                                "stream %s is owned by %s; wait until it is released, or take it over"
+                                        .formatted(metadata.name(), owner));
+                    }
+                    requestRelease(metadata);
+                    return true;
+                });
+    }
+
+    private boolean mayWait(StreamMetadata metadata) {
+        return (options.mode() == WriterOptions.Mode.WAIT
+                        && role.kind() != WriterClaim.Kind.RESUME
+                        && !waitUntil.expired(loop.clock()))
+                || (mayRequestRelease(metadata) && !yieldUntil.expired(loop.clock()));
+    }
+
+    private boolean mayRequestRelease(StreamMetadata metadata) {
+        return !role.isProxy() && Leadership.ownerYields(metadata);
+    }
+
+    /** Asks a proxy for the stream once per poll interval. The proxy ignores a request while the stream is in use. */
+    private void requestRelease(StreamMetadata metadata) {
+        if (mayRequestRelease(metadata) && nextReleaseRequest.expired(loop.clock())) {
+            nextReleaseRequest = Deadline.after(loop.clock(), POLL_INTERVAL);
+            store.change(UpkeepMutations.requestRelease(metadata), nextReleaseRequest, () -> true)
+                    .onComplete(
+                            requested -> {},
+                            failure -> LOG.debug(
+                                    "stream={} was not requested from its proxy: {}",
+                                    metadata.name(),
+                                    failure.getMessage()));
+        }
+    }
+
+    private boolean awaitsWithdrawal(StreamMetadata metadata) {
+        if (name == null || !NameWithdrawal.isMarked(metadata)) {
+            return false;
+        }
+        if (withdrawalUntil == null) {
+            withdrawalUntil = Deadline.after(loop.clock(), WITHDRAWAL_TIMEOUT);
+        }
+        return !withdrawalUntil.expired(loop.clock());
+    }
+
+    /** Completes when the stream's metadata or the owner's registration changes, or after the poll interval. */
+    private Promise<Void> awaitChange(@Nullable StreamOwner owner) {
+        long remainingNanos = waitUntil.remainingNanos(loop.clock());
+        Promise<Void> changed = Async.delay(
+                loop,
+                remainingNanos > 0 && remainingNanos < POLL_INTERVAL.toNanos()
+                        ? Duration.ofNanos(remainingNanos)
+                        : POLL_INTERVAL);
+        List<MetaStore.Watch> watches = new ArrayList<>();
+        watches.add(store.watch(() -> changed.complete(null)));
+        if (owner != null) {
+            watches.add(ownership.watch(owner, () -> changed.complete(null), loop));
+        }
+        return changed.thenRun(() -> watches.forEach(MetaStore.Watch::close));
+    }
+
+    private Deadline readDeadline() {
+        return Deadline.after(loop.clock(), readTimeout);
+    }
+}
