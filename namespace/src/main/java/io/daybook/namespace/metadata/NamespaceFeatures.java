@@ -150,21 +150,12 @@ public final class NamespaceFeatures {
                 .thenApply(done -> new Lacking(List.copyOf(servers), List.copyOf(clients)));
     }
 
-    /** Returns whether the owner of {@code stream} has a feature. A stream without an owner counts as such. */
-    public Promise<Boolean> ownerHas(StreamFeature feature, StreamMetadata stream) {
-        StreamOwner owner = stream.owner();
-        return owner == null
-                ? loop.completed(true)
-                : store.get(layout.instance(owner.instanceId()), loop)
-                        .thenApply(node -> node != null && announces(node, feature));
-    }
-
     /**
-     * Returns whether a user may turn on a feature. The features of an owner without a session are unknown, so the
-     * answer depends on whether it has an open segment. If it has none, it has no appends in flight, and the janitor
+     * Returns whether a stream may start to use a feature. The features of an owner without a session are unknown, so the
+     * result depends on whether it has an open segment. If it has none, it has no appends in flight, and the janitor
      * never removes it.
      */
-    private Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
+    public Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
         StreamOwner owner = stream.owner();
         return owner == null
                 ? loop.completed(true)

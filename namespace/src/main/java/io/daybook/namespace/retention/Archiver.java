@@ -1,20 +1,13 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.base.error.DaybookException;
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Entropy;
-import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
-import io.daybook.namespace.metadata.NamespaceEvents;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
@@ -24,39 +17,28 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.Duty;
-import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 
 /**
- * Schedules the archiving of one worker's streams. A <em>visit</em> follows each change of a stream and each time at
- * which its {@link ArchivePlan} changes, and queues an {@link ArchiveTurn} if one is due. Turns run one at a time,
- * because each buffers an object. Everything that must survive a crash is in the streams' metadata. Without an archive,
- * it sends no requests.
+ * The job that runs an {@link ArchiveTurn} when the {@link ArchivePlan} of a stream has one due.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
-final class Archiver {
+final class Archiver implements RewriteJob<ArchivePlan> {
     private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
 
-    private static final Duration VISIT_INTERVAL_MAX = Duration.ofSeconds(5);
     private static final Duration RETRY_DELAY_MAX = Duration.ofSeconds(30);
-    private static final Duration REVISIT_DELAY_MAX = Duration.ofHours(1);
     private static final Duration OVERDUE_AFTER = Duration.ofHours(1);
 
     /**
@@ -76,34 +58,23 @@ final class Archiver {
 
     private record Backoff(Deadline retry, Deadline report) {}
 
-    private final StreamMetadataStore streams;
     private final Archive archive;
     private final Rewrites rewrites;
     private final DutyProblems problems;
     private final CursorNodes cursors;
-    private final RestoreGuard restore;
     private final JanitorConfig config;
     private final Duration retryDelay;
     private final ClusterClock clock;
     private final Entropy entropy;
     private final Loop loop;
-    private final WorkerShare share;
-    private final DueStreams due;
-    private final Pacer pacer;
-    private final PeriodicTask visits;
-    private final PeriodicTask turns;
-    private final Set<StreamId> queue = new LinkedHashSet<>();
     private final Map<StreamId, Backoff> backoffs = new LinkedHashMap<>();
 
     /** Has all archived streams of this worker. The metrics read it from other threads. */
     private final Map<StreamId, Backlog> backlogs = new ConcurrentHashMap<>();
 
-    private boolean started;
-
     Archiver(
-            MetaStore store,
-            NamespaceLayout layout,
-            StreamMetadataStore streams,
+            Archive archive,
+            CursorNodes cursors,
             Rewrites rewrites,
             DutyProblems problems,
             JanitorConfig config,
@@ -111,27 +82,15 @@ final class Archiver {
             ClusterClock clock,
             Entropy entropy,
             Loop loop) {
-        this.streams = streams;
-        this.archive = Objects.requireNonNull(streams.archive());
+        this.archive = archive;
         this.rewrites = rewrites;
         this.problems = problems;
-        this.cursors = new CursorNodes(store, layout);
-        this.restore = new RestoreGuard(store);
+        this.cursors = cursors;
         this.config = config;
         this.retryDelay = Collections.min(List.of(config.interval(), RETRY_DELAY_MAX));
         this.clock = clock;
         this.entropy = entropy;
         this.loop = loop;
-        this.share =
-                new WorkerShare(store, layout, rewrites, StreamFeature.ARCHIVE, config.interval(), this::visit, loop);
-        this.due = new DueStreams(loop.clock());
-        this.pacer = new Pacer(loop);
-        this.visits = new PeriodicTask(
-                loop,
-                "the planning of archiving in " + layout.root(),
-                Collections.min(List.of(config.interval(), VISIT_INTERVAL_MAX)),
-                this::visitDue);
-        this.turns = new PeriodicTask(loop, "archiving in " + layout.root(), config.interval(), this::runNextTurn);
         metrics.gauge(
                 "daybook.janitor.archive.uncopied.bytes",
                 () -> backlogs.values().stream().mapToLong(Backlog::bytes).sum());
@@ -146,107 +105,56 @@ final class Archiver {
                 () -> backlogs.values().stream().filter(Backlog::failing).count());
     }
 
-    void startIfNeeded(NamespacePolicy policy, NamespaceEvents events) {
-        if (policy.hasArchive() && !started && !visits.isClosed()) {
-            started = true;
-            share.start(events, later -> {});
-            visits.start(Duration.ZERO);
-        }
-    }
-
-    void close() {
-        share.close();
-        visits.close();
-        turns.close();
-        backlogs.clear();
-    }
-
-    void onStreamChanged(StreamId stream) {
-        if (share.contains(stream)) {
-            due.add(stream, Duration.ZERO);
-            if (backlogs.containsKey(stream) && !queue.contains(stream)) {
-                visits.trigger();
-            }
-        } else if (backlogs.containsKey(stream)) {
-            forget(stream);
-        }
-    }
-
-    void retryFailed() {
+    /** Lets the streams whose last turn has failed start another, and returns them. */
+    List<StreamId> endBackoffs() {
         backoffs.replaceAll(
                 (stream, backoff) -> new Backoff(Deadline.after(loop.clock(), Duration.ZERO), backoff.report()));
-        List.copyOf(backoffs.keySet()).forEach(this::onStreamChanged);
+        return List.copyOf(backoffs.keySet());
     }
 
-    private void forget(StreamId stream) {
+    @Override
+    public StreamFeature feature() {
+        return StreamFeature.ARCHIVE;
+    }
+
+    @Override
+    public boolean appliesTo(StreamMetadata stream) {
+        return ArchiveState.mayHaveObjects(stream) && !ArchiveState.awaitsRestore(stream);
+    }
+
+    @Override
+    public boolean usesRewriteSlot() {
+        return false;
+    }
+
+    @Override
+    public Promise<ArchivePlan> plan(StreamMetadata stream) {
+        return cursors.list(stream.id(), loop)
+                .recover(StreamException.Corrupt.class, damage -> {
+                    LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream.id());
+                    return new TreeMap<>();
+                })
+                .thenApply(listed -> new ArchivePlan(stream, listed, config, clock.earliestMillis()));
+    }
+
+    @Override
+    public void onFailure(StreamId stream, Exception failure) {
+        problems.onFailure(Duty.DUTY_ARCHIVE, stream, "", failure);
+    }
+
+    @Override
+    public void forget(StreamId stream) {
         backlogs.remove(stream);
         backoffs.remove(stream);
         problems.forget(Duty.DUTY_ARCHIVE, stream);
     }
 
-    void onUnknownChanges() {
-        if (started) {
-            share.onUnknownChanges();
-        }
-    }
-
-    // ---- planning
-
-    private Promise<Void> visitDue() {
-        return Async.forEachWhile(loop, due.takeDue(), 1, () -> !visits.isClosed(), this::visit);
-    }
-
-    private Promise<Void> visit(StreamId stream) {
-        return withPlan(stream, plan -> {
-                    schedule(plan);
-                    return loop.completed(null);
-                })
-                .thenCompose(done -> pacer.afterStep());
-    }
-
-    /** Passes the plan to {@code use} if this worker has to archive the stream. */
-    private Promise<Void> withPlan(StreamId id, Function<ArchivePlan, Promise<Void>> use) {
-        // No further event would correct a stale read.
-        return streams.readLinearizable(id, loop)
-                .thenCompose(found -> {
-                    if (found == null
-                            || !ArchiveState.mayHaveObjects(found.value())
-                            || ArchiveState.awaitsRestore(found.value())
-                            || !share.contains(id)) {
-                        forget(id);
-                        return loop.<Void>completed(null);
-                    }
-                    return loop.<Void>adopt(clock.ready().thenRun(() -> {}))
-                            .thenCompose(ready -> cursors.list(id, loop)
-                                    .recover(StreamException.Corrupt.class, damage -> {
-                                        LOG.warn(
-                                                "archiving a stream without its cursors: {} stream={}",
-                                                damage.getMessage(),
-                                                id);
-                                        return new TreeMap<>();
-                                    }))
-                            .thenCompose(listed ->
-                                    use.apply(new ArchivePlan(found.value(), listed, config, clock.earliestMillis())));
-                })
-                .recover(Exception.class, failure -> {
-                    // The janitor warns of unreadable streams and of an unavailable metadata store.
-                    LOG.atLevel(failure instanceof DaybookException || visits.isClosed() ? Level.DEBUG : Level.WARN)
-                            .log(
-                                    "cannot plan the archiving of a stream, retrying later: {} stream={}",
-                                    failure.toString(),
-                                    id);
-                    if (backlogs.containsKey(id)) {
-                        problems.onFailure(Duty.DUTY_ARCHIVE, id, "", failure);
-                    }
-                    due.add(id, retryDelay);
-                    return null;
-                });
-    }
-
-    private void schedule(ArchivePlan plan) {
+    @Override
+    public Promise<Next> visit(StreamMetadataHandle handle, ArchivePlan plan) {
         StreamId id = plan.stream().id();
         List<SegmentInfo> uncopied = plan.toCopy();
-        // A replacement has the close time of its records, which the archive may have had for long.
+        // A compacted or merged segment keeps the close time of its records. Measuring its wait from that time would
+        // report a table that was compacted a minute ago as days behind.
         long since = uncopied.stream()
                 .mapToLong(segment -> segment.lineage().version() == 0 ? segment.closedMillis() : waitingSince(id))
                 .min()
@@ -263,15 +171,15 @@ final class Archiver {
         } else {
             problems.onWaiting(Duty.DUTY_ARCHIVE, id, plan.stream().name(), since, OVERDUE_AFTER);
         }
+        Duration revisit = Duration.ofMillis(plan.nextChangeMillis()).minusMillis(plan.nowMillis());
+        // No event reports the end of a restore or a backoff, or the movement of a cursor.
         if (plan.isTurnDue()) {
-            if (mayStart(plan) && queue.add(id)) {
-                turns.trigger();
-            }
-            // No event reports the end of a restore or a backoff.
-            due.add(id, retryDelay);
+            revisit = Collections.min(List.of(revisit, retryDelay));
         }
-        due.add(id, plan.cursors().isEmpty() ? REVISIT_DELAY_MAX : ArchivePlan.INFO_INTERVAL);
-        due.add(id, Duration.ofMillis(plan.nextChangeMillis()).minusMillis(plan.nowMillis()));
+        if (!plan.cursors().isEmpty()) {
+            revisit = Collections.min(List.of(revisit, ArchivePlan.INFO_INTERVAL));
+        }
+        return loop.completed(new Next(plan.isTurnDue() && mayStart(plan), revisit));
     }
 
     private long waitingSince(StreamId id) {
@@ -286,29 +194,11 @@ final class Archiver {
                 || plan.state().hasRequestedOffset();
     }
 
-    // ---- turns
-
-    private Promise<Void> runNextTurn() {
-        if (queue.isEmpty()) {
+    @Override
+    public Promise<Void> run(StreamMetadataHandle handle, ArchivePlan plan, BooleanSupplier wanted) {
+        if (!plan.isTurnDue() || !mayStart(plan)) {
             return loop.completed(null);
         }
-        StreamId id = queue.iterator().next();
-        queue.remove(id);
-        turns.trigger();
-        long session = streams.sessionId();
-        StreamMetadataHandle handle = rewrites.handleInSession(id);
-        BooleanSupplier wanted = () -> streams.sessionId() == session && !turns.isClosed() && share.contains(id);
-        // A restore may change the stream until it ends, so the plan must be read afterwards.
-        return restore.unlessRestoring(
-                () -> withPlan(
-                        id,
-                        plan -> plan.isTurnDue() && mayStart(plan)
-                                ? runTurn(handle, plan, wanted)
-                                : loop.completed(null)),
-                loop);
-    }
-
-    private Promise<Void> runTurn(StreamMetadataHandle handle, ArchivePlan plan, BooleanSupplier wanted) {
         StreamMetadata stream = plan.stream();
         long startNanos = loop.clock().nanos();
         return new ArchiveTurn(archive, rewrites, handle, plan, wanted, clock, entropy)
@@ -317,7 +207,6 @@ final class Archiver {
                     if (backoffs.remove(stream.id()) != null) {
                         LOG.info("the archiving of stream {} has resumed stream={}", stream.name(), stream.id());
                     }
-                    due.add(stream.id(), Duration.ZERO);
                 })
                 .recoverWith(
                         Exception.class,

@@ -10,19 +10,18 @@ import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamFeature;
-import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Follows which streams one worker has to compact or to archive. It reports each stream of a bucket that the worker
- * gains, and all its streams if changes may have been missed. Otherwise it sends no requests.
+ * Follows which streams one worker has for each job. The workers that have a job's feature divide the buckets of streams
+ * among them. It reports each stream of a bucket that the worker gains for a job, and all its streams if changes may have been missed. Otherwise it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -30,23 +29,23 @@ final class WorkerShare {
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Rewrites rewrites;
-    private final StreamFeature feature;
-    private Consumer<NamespacePolicy> onPolicy = policy -> {};
+    private final List<StreamFeature> features;
     private final Function<StreamId, Promise<Void>> visit;
     private final Loop loop;
     private final PeriodicTask sweeps;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
-    private Set<String> swept = new TreeSet<>();
+    // The features for which the streams of each bucket have been reported.
+    private Map<String, List<StreamFeature>> swept = new TreeMap<>();
     private BooleanSupplier followsChanges = () -> false;
-    // Empty unless the namespace permits the feature.
-    private List<String> workers = List.of();
+    // Has only the features that the namespace permits.
+    private Map<StreamFeature, List<String>> workers = Map.of();
     private boolean outdated = true;
 
     WorkerShare(
             MetaStore store,
             NamespaceLayout layout,
             Rewrites rewrites,
-            StreamFeature feature,
+            List<StreamFeature> features,
             Duration interval,
             Function<StreamId, Promise<Void>> visit,
             Loop loop) {
@@ -54,18 +53,13 @@ final class WorkerShare {
         this.layout = layout;
         this.rewrites = rewrites;
         this.visit = visit;
-        this.feature = feature;
+        this.features = features;
         this.loop = loop;
         this.sweeps = new PeriodicTask(
-                loop,
-                "the search for streams with the feature %s in %s".formatted(feature.label(), layout.root()),
-                interval,
-                this::sweep);
+                loop, "the search for streams with background work in " + layout.root(), interval, this::sweep);
     }
 
-    /** @param listener receives the policy of the namespace, and again after each change */
-    void start(NamespaceEvents events, Consumer<NamespacePolicy> listener) {
-        onPolicy = listener;
+    void start(NamespaceEvents events) {
         followsChanges = events::isComplete;
         watches.add(store.watch(layout.workers(), this::refresh, loop));
         watches.add(store.watch(layout.config(), this::refresh, loop));
@@ -77,12 +71,20 @@ final class WorkerShare {
         watches.forEach(MetaStore.Watch::close);
     }
 
-    boolean contains(StreamId stream) {
-        return rewrites.owns(NamespaceLayout.bucket(stream), workers);
+    boolean contains(StreamFeature feature, StreamId stream) {
+        return owns(feature, NamespaceLayout.bucket(stream));
+    }
+
+    private boolean owns(StreamFeature feature, String bucket) {
+        return rewrites.owns(bucket, workers.getOrDefault(feature, List.of()));
+    }
+
+    private List<StreamFeature> owned(String bucket) {
+        return features.stream().filter(feature -> owns(feature, bucket)).toList();
     }
 
     void onUnknownChanges() {
-        swept = new TreeSet<>();
+        swept = new TreeMap<>();
         refresh();
     }
 
@@ -98,18 +100,22 @@ final class WorkerShare {
             return loop.completed(null);
         }
         outdated = false;
-        NamespaceFeatures features = new NamespaceFeatures(store, layout, loop);
-        // No further event would correct a stale result, and the streams of a dead worker would then stay without one.
+        NamespaceFeatures stored = new NamespaceFeatures(store, layout, loop);
+        Map<StreamFeature, List<String>> current = new EnumMap<>(StreamFeature.class);
+        // If a stale listing still had a worker that has died, its streams would have no worker until the next change.
         return store.getLinearizable(layout.workers(), loop)
-                .thenCompose(synced -> features.policy())
-                .thenApply(policy -> {
-                    onPolicy.accept(policy);
-                    return policy.getFeaturesList().contains(feature.stored());
-                })
-                .thenCompose(enabled -> enabled ? features.workersWith(feature) : loop.completed(List.<String>of()))
-                .thenCompose(current -> {
+                .thenCompose(synced -> stored.policy())
+                .thenCompose(policy -> Async.forEach(
+                        loop,
+                        features.stream()
+                                .filter(feature -> policy.getFeaturesList().contains(feature.stored()))
+                                .toList(),
+                        1,
+                        feature -> stored.workersWith(feature).thenAccept(ids -> current.put(feature, ids))))
+                .thenCompose(listed -> {
                     workers = current;
-                    swept.removeIf(bucket -> !rewrites.owns(bucket, current));
+                    swept.replaceAll((bucket, before) ->
+                            owned(bucket).stream().filter(before::contains).toList());
                     return current.isEmpty() ? loop.completed(List.<String>of()) : children(layout.streams());
                 })
                 .thenCompose(buckets ->
@@ -118,8 +124,9 @@ final class WorkerShare {
     }
 
     private Promise<Void> sweep(String bucket) {
-        Set<String> done = swept;
-        return done.contains(bucket) || !rewrites.owns(bucket, workers)
+        Map<String, List<StreamFeature>> done = swept;
+        List<StreamFeature> owned = owned(bucket);
+        return done.getOrDefault(bucket, List.of()).containsAll(owned)
                 ? loop.completed(null)
                 : children(layout.streams() + "/" + bucket)
                         // The janitor's sweep warns of other nodes.
@@ -128,7 +135,7 @@ final class WorkerShare {
                                 .map(StreamId::parse)
                                 .toList())
                         .thenCompose(ids -> Async.forEachWhile(loop, ids, 1, () -> !sweeps.isClosed(), visit))
-                        .thenRun(() -> done.add(bucket));
+                        .thenRun(() -> done.put(bucket, owned));
     }
 
     private Promise<List<String>> children(String path) {

@@ -1,0 +1,232 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.ClusterClock;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.metadata.NamespaceEvents;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Schedules the {@link RewriteJob}s of one worker. A <em>visit</em> follows each change of a stream, and each time at
+ * which one of its plans changes. It reads the stream once, and passes it to every job. A job that has work gets a
+ * <em>run</em>. Each job runs one stream at a time, because a run may need all the memory of that job.
+ *
+ * <p>Thread safety: confined to the worker's loop.
+ */
+final class RewriteScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(RewriteScheduler.class);
+    private static final Duration VISIT_INTERVAL_MAX = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY_MAX = Duration.ofSeconds(30);
+    private static final Duration REVISIT_DELAY_MAX = Duration.ofHours(1);
+
+    private final StreamMetadataStore streams;
+    private final Rewrites rewrites;
+    private final RestoreGuard restore;
+    private final Duration interval;
+    private final ClusterClock clock;
+    private final Loop loop;
+    private final List<Lane<?>> lanes;
+    private final WorkerShare share;
+    private final DueStreams due;
+    private final Pacer pacer;
+    private final PeriodicTask visits;
+
+    RewriteScheduler(
+            List<RewriteJob<?>> jobs,
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamMetadataStore streams,
+            Rewrites rewrites,
+            Duration interval,
+            ClusterClock clock,
+            Loop loop) {
+        this.streams = streams;
+        this.rewrites = rewrites;
+        this.restore = new RestoreGuard(store);
+        this.interval = interval;
+        this.clock = clock;
+        this.loop = loop;
+        this.lanes = jobs.stream().<Lane<?>>map(job -> new Lane<>(job, layout)).toList();
+        this.share = new WorkerShare(
+                store, layout, rewrites, jobs.stream().map(RewriteJob::feature).toList(), interval, this::visit, loop);
+        this.due = new DueStreams(loop.clock());
+        this.pacer = new Pacer(loop);
+        this.visits = new PeriodicTask(
+                loop,
+                "the planning of background work in " + layout.root(),
+                Collections.min(List.of(interval, VISIT_INTERVAL_MAX)),
+                () -> Async.forEachWhile(loop, due.takeDue(), 1, this::isOpen, this::visit));
+    }
+
+    void start(NamespaceEvents events) {
+        if (isOpen()) {
+            share.start(events);
+            visits.start(Duration.ZERO);
+        }
+    }
+
+    void close() {
+        share.close();
+        visits.close();
+        for (Lane<?> lane : lanes) {
+            lane.runs.close();
+            List.copyOf(lane.planned).forEach(lane::forget);
+        }
+    }
+
+    private boolean isOpen() {
+        return !visits.isClosed();
+    }
+
+    /** Visits a stream soon, and immediately if a job has work in it, because a command may be waiting for that. */
+    void onStreamChanged(StreamId stream) {
+        for (Lane<?> lane : lanes) {
+            if (!lane.isAssigned(stream)) {
+                lane.forget(stream);
+                continue;
+            }
+            due.add(stream, Duration.ZERO);
+            if (lane.planned.contains(stream) && !lane.queue.contains(stream)) {
+                visits.trigger();
+            }
+        }
+    }
+
+    void onUnknownChanges() {
+        share.onUnknownChanges();
+    }
+
+    private Promise<Void> visit(StreamId id) {
+        StreamMetadataHandle handle = rewrites.handleInSession(id);
+        // A change that this read misses is reported afterwards, and each run starts with a linearizable read.
+        Promise<@Nullable Versioned<StreamMetadata>> read = streams.read(id, loop);
+        return Async.forEach(
+                        loop,
+                        lanes,
+                        1,
+                        lane -> read.thenCompose(found -> lane.visit(id, handle, found == null ? null : found.value()))
+                                .recover(Exception.class, failure -> lane.onFailure(id, failure)))
+                .thenCompose(done -> pacer.afterStep());
+    }
+
+    /** The streams and the runs of one job. */
+    private final class Lane<P> {
+        private final RewriteJob<P> job;
+        private final PeriodicTask runs;
+        private final Set<StreamId> planned = new LinkedHashSet<>();
+        private final Set<StreamId> failing = new LinkedHashSet<>();
+        private final Set<StreamId> queue = new LinkedHashSet<>();
+
+        Lane(RewriteJob<P> job, NamespaceLayout layout) {
+            this.job = job;
+            this.runs = new PeriodicTask(
+                    loop,
+                    "the job '%s' in %s".formatted(job.feature().label(), layout.root()),
+                    interval,
+                    this::runNext);
+        }
+
+        boolean isAssigned(StreamId stream) {
+            return share.contains(job.feature(), stream);
+        }
+
+        Promise<Void> visit(StreamId id, StreamMetadataHandle handle, @Nullable StreamMetadata stream) {
+            return withPlan(
+                    id,
+                    stream,
+                    plan -> job.visit(handle, plan).thenAccept(next -> {
+                        failing.remove(id);
+                        due.add(id, Collections.min(List.of(next.revisit(), REVISIT_DELAY_MAX)));
+                        if (next.run() && queue.add(id)) {
+                            runs.trigger();
+                        }
+                    }));
+        }
+
+        private Promise<Void> withPlan(StreamId id, @Nullable StreamMetadata stream, Function<P, Promise<Void>> use) {
+            if (stream == null || !isOpen() || !isAssigned(id) || !job.appliesTo(stream)) {
+                forget(id);
+                return loop.completed(null);
+            }
+            planned.add(id);
+            return loop.<Void>adopt(clock.ready().thenRun(() -> {}))
+                    .thenCompose(ready -> job.plan(stream))
+                    .thenCompose(use);
+        }
+
+        private Promise<Void> runNext() {
+            if (queue.isEmpty()) {
+                return job.usesRewriteSlot() ? rewrites.cancelUnfinished() : loop.completed(null);
+            }
+            StreamId id = queue.iterator().next();
+            queue.remove(id);
+            runs.trigger();
+            return (job.usesRewriteSlot() ? rewrites.unlessBusy(id, () -> run(id)) : run(id))
+                    // The events of a run's own changes may all have arrived while it was running.
+                    .thenRun(() -> due.add(id, Duration.ZERO))
+                    .recover(Exception.class, failure -> onFailure(id, failure));
+        }
+
+        private Promise<Void> run(StreamId id) {
+            long session = streams.sessionId();
+            StreamMetadataHandle handle = rewrites.handleInSession(id);
+            BooleanSupplier wanted = () -> streams.sessionId() == session && isOpen() && isAssigned(id);
+            // A restore may change the stream until it ends, so the stream is read after the check.
+            return restore.unlessRestoring(
+                    () -> rewrites.read(handle)
+                            .thenCompose(stream -> job.usesRewriteSlot() && rewrites.holdsSlot(stream)
+                                    // The slot is from an attempt that has failed, or that a restore has brought back.
+                                    ? rewrites.cancel(id)
+                                    : withPlan(id, stream, plan -> job.run(handle, plan, wanted))),
+                    loop);
+        }
+
+        @Nullable
+        Void onFailure(StreamId id, Exception failure) {
+            if (failure instanceof StreamException.Deleted) {
+                forget(id);
+            } else if (isOpen() && isAssigned(id)) {
+                // The janitor warns of unreadable streams in general.
+                LOG.atLevel(planned.contains(id) && failing.add(id) ? Level.WARN : Level.DEBUG)
+                        .log(
+                                "the job '{}' has failed for a stream, retrying later: {} stream={}",
+                                job.feature().label(),
+                                failure.toString(),
+                                id);
+                if (planned.contains(id)) {
+                    job.onFailure(id, failure);
+                }
+                due.add(id, Collections.min(List.of(interval, RETRY_DELAY_MAX)));
+            }
+            return null;
+        }
+
+        void forget(StreamId stream) {
+            if (planned.remove(stream)) {
+                failing.remove(stream);
+                job.forget(stream);
+            }
+        }
+    }
+}
