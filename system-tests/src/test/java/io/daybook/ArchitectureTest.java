@@ -90,6 +90,7 @@ final class ArchitectureTest {
         "io.daybook.namespace.archive",
         "io.daybook.namespace.summary",
         "io.daybook.proxy.owned",
+        "io.daybook.proxy.ends",
         "io.daybook.proxy.kafka.grouplog"
     };
 
@@ -275,7 +276,7 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule theProxyServiceIsIndependentOfTransports = in(
-                    "io.daybook.proxy.service..", "io.daybook.proxy.owned..")
+                    "io.daybook.proxy.service..", "io.daybook.proxy.owned..", "io.daybook.proxy.ends..")
             .mayNotImport(
                     "com.linecorp.armeria..",
                     "io.grpc..",

@@ -11,6 +11,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,7 @@ final class FailoverRun {
 
     void run() {
         Namespace verifier = world.process("verifier");
-        world.await(verifier.create(STREAM));
+        StreamId id = world.await(verifier.create(STREAM)).id();
         PROXIES.forEach(proxies::restart);
         if (random.flip()) {
             sim.faults().metaLostReply = (int) random.magnitude(1_000, 100_000);
@@ -54,6 +55,10 @@ final class FailoverRun {
         for (int client = 0; client < 6; client++) {
             runningClients++;
             next("c" + client, client % 2 == 0, 0);
+        }
+        // A fetch recovers the stream of a failed owner, so some runs leave that to the appends.
+        if (random.below(4) > 0) {
+            PROXIES.forEach(proxy -> pollEnd(proxy, id));
         }
         for (int step = 0; step < STEPS; step++) {
             sim.runFor(Duration.ofMillis(random.magnitude(100, 6_000)));
@@ -141,6 +146,23 @@ final class FailoverRun {
                         proxy,
                         info,
                         before - 1)));
+    }
+
+    private void pollEnd(String proxy, StreamId id) {
+        EndProbe probe = proxies.endProbe(proxy);
+        if (probe != null) {
+            probe.check(
+                    STREAM,
+                    id,
+                    acknowledgedTail,
+                    random.below(5) == 0,
+                    problem -> StreamHistory.require(false, "F7", "at %s, %s", proxy, problem));
+        }
+        sim.later(random.magnitude(20_000_000, 2_000_000_000), () -> {
+            if (!finishing) {
+                pollEnd(proxy, id);
+            }
+        });
     }
 
     private void finish(Namespace verifier) {

@@ -57,6 +57,13 @@ public final class SimForwarder implements Forwarder {
     }
 
     @Override
+    public CompletableFuture<TailInfo> committedTail(Route route) {
+        return link.send(
+                route.address(),
+                service -> service.reads().committedTail(CALLER, StreamRef.of(route.name(), route.id())));
+    }
+
+    @Override
     public CompletableFuture<OptionalLong> lastSequence(Route route, long producer) {
         return forward(route, (writes, caller, stream) -> writes.lastSequence(caller, stream, producer));
     }

@@ -6,6 +6,7 @@ import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OwnedStreams;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,10 +44,11 @@ final class SimProxies {
     private final List<String> names;
     private final TreeMap<String, Proxy> running = new TreeMap<>();
     private final TreeMap<String, Integer> starts = new TreeMap<>();
+    private final TreeMap<String, EndProbe> probes = new TreeMap<>();
     private boolean reliable;
     private Duration failureTimeout = Duration.ofSeconds(2);
 
-    private record Proxy(Namespace namespace, OwnedStreams owned, StreamService service) {}
+    private record Proxy(Namespace namespace, OwnedStreams owned, StreamService service, Supplier<EndProbe> ends) {}
 
     SimProxies(StreamWorld world, List<String> names) {
         this.world = world;
@@ -67,6 +70,7 @@ final class SimProxies {
     void kill(String name) {
         starts.merge(name, 1, Integer::sum);
         running.remove(name);
+        probes.remove(name);
         if (sim.node(name).alive()) {
             sim.node(name).kill();
         }
@@ -123,15 +127,25 @@ final class SimProxies {
                             loops,
                             ProxyMemory.of(
                                     DataSize.mebibytes(64), sim.node(name).clock()));
+                    ProxyComponents components = new ProxyComponents(namespace, owned, tails, loops);
+                    StreamService service = new StreamService(components, new SimForwarder(linkOf(name)));
                     running.put(
                             name,
                             new Proxy(
                                     namespace,
                                     owned,
-                                    new StreamService(
-                                            new ProxyComponents(namespace, owned, tails, loops),
-                                            new SimForwarder(linkOf(name)))));
+                                    service,
+                                    () -> new EndProbe(sim, service, new EndOffsets(components, service))));
                 }));
+    }
+
+    /** Returns the probe of a proxy, or null while it is down or starting. */
+    @Nullable
+    EndProbe endProbe(String name) {
+        Proxy proxy = running.get(name);
+        return proxy == null
+                ? null
+                : probes.computeIfAbsent(name, first -> proxy.ends().get());
     }
 
     @Nullable

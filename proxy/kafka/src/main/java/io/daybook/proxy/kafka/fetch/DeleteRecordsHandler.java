@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -27,12 +28,12 @@ import org.apache.kafka.common.requests.DeleteRecordsResponse;
 /** Serves DeleteRecords, which truncates the streams of partitions. */
 final class DeleteRecordsHandler implements ApiHandler {
     private final PartitionStreams streams;
-    private final LatestOffsets latest;
+    private final EndOffsets ends;
     private final StreamOperations operations;
 
-    DeleteRecordsHandler(PartitionStreams streams, LatestOffsets latest, StreamOperations operations) {
+    DeleteRecordsHandler(PartitionStreams streams, EndOffsets ends, StreamOperations operations) {
         this.streams = streams;
-        this.latest = latest;
+        this.ends = ends;
         this.operations = operations;
     }
 
@@ -63,7 +64,7 @@ final class DeleteRecordsHandler implements ApiHandler {
     }
 
     private CompletableFuture<StreamInfo> truncate(Caller caller, LogStream stream, long offset) {
-        return latest.find(stream).thenCompose(end -> {
+        return ends.latest(stream).thenCompose(end -> {
             long before = offset == DeleteRecordsRequest.HIGH_WATERMARK ? end.offset() : offset;
             if (before < 0 || before > end.offset()) {
                 throw new OffsetOutOfRangeException(

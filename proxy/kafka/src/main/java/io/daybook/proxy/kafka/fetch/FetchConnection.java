@@ -78,7 +78,10 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         fetch.start();
         return fetch.results().thenApply(results -> {
             unavailable.adapt(
-                    results.values(), request.version(), components.outages().isShared(), clock.nanos());
+                    results.values(),
+                    request.version(),
+                    components.ends().outages().isShared(),
+                    clock.nanos());
             return FetchResponse.of(session.respond(message, results));
         });
     }

@@ -2,6 +2,8 @@ package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.time.Deadline;
+import io.daybook.proxy.ends.End;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -48,15 +50,12 @@ final class ListOffsetsHandler implements ApiHandler {
             ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP, 11);
 
     private final PartitionStreams streams;
-    private final LatestOffsets latest;
-    private final HighWatermarks watermarks;
+    private final EndOffsets ends;
     private final ProxyComponents components;
 
-    ListOffsetsHandler(
-            PartitionStreams streams, LatestOffsets latest, HighWatermarks watermarks, ProxyComponents components) {
-        this.watermarks = watermarks;
+    ListOffsetsHandler(PartitionStreams streams, EndOffsets ends, ProxyComponents components) {
         this.streams = streams;
-        this.latest = latest;
+        this.ends = ends;
         this.components = components;
     }
 
@@ -101,7 +100,7 @@ final class ListOffsetsHandler implements ApiHandler {
         LogStream stream = streams.stream(topic, index);
         if (isOutage()
                 && topic.partitions().get(index).owner().isEmpty()
-                && !watermarks.isKnown(stream)
+                && !ends.isKnown(stream)
                 && components
                         .owned()
                         .acknowledgedTail(stream.name(), stream.id())
@@ -112,16 +111,16 @@ final class ListOffsetsHandler implements ApiHandler {
             throw new KafkaStorageException("the earlier partitions of the request took too long");
         }
         if (timestamp == ListOffsetsRequest.LATEST_TIMESTAMP) {
-            CompletableFuture<Long> end = latest.find(stream).thenApply(LatestOffsets.Latest::offset);
-            return limitDuringOutage(watermarks.orLastKnown(stream, end, true, StreamInfo::tail))
+            CompletableFuture<Long> end = ends.latest(stream).thenApply(End::offset);
+            return limitDuringOutage(ends.orLastKnown(stream, end, true, StreamInfo::tail))
                     .thenApply(Found::withoutTime);
         }
         if (timestamp < 0 && timestamp != ListOffsetsRequest.MAX_TIMESTAMP) {
-            return limitDuringOutage(watermarks.orLastKnown(stream, streams.describe(stream), false, info -> info))
+            return limitDuringOutage(ends.orLastKnown(stream, streams.describe(stream), false, info -> info))
                     .thenApply(info -> Found.withoutTime(boundary(info, timestamp)));
         }
         // Finding the latest offset also makes all acknowledged records visible to the search.
-        return limitDuringOutage(latest.find(stream).thenCompose(end -> {
+        return limitDuringOutage(ends.latest(stream).thenCompose(end -> {
             TimestampSearch search = new TimestampSearch(stream, end.offset(), components);
             Duration remaining = Duration.ofNanos(
                     Math.max(0, lastStart.remainingNanos(components.loop().clock())));

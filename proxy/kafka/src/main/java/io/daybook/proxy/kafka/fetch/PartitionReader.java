@@ -2,6 +2,9 @@ package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
+import io.daybook.proxy.ends.End;
+import io.daybook.proxy.ends.EndOffsets;
+import io.daybook.proxy.ends.EndOffsets.Watermark;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -78,7 +81,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private final Clock clock;
     private final long openedNanos;
     private final boolean afterOutage;
-    private final HighWatermarks.Watermark watermark;
+    private final Watermark watermark;
     private final WatermarkCheck check;
     private final ReadWait readWait;
 
@@ -144,7 +147,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         this.usedNanos = openedNanos;
         this.responses = components.responses();
         this.buffer = new BatchBuffer(position, components.converted(), responses.newReservation());
-        this.watermark = components.watermarks().acquire(stream);
+        this.watermark = components.ends().acquire(stream);
         this.check = new WatermarkCheck(partition, watermark, clock, executor, onChange);
         this.readWait = new ReadWait(openedNanos, afterOutage);
         locate(openedNanos);
@@ -153,7 +156,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // ---- locating the position
 
     private void locate(long sinceNanos) {
-        whenDone(components.watermarks().orLastKnown(stream, watermark.describe(), false, known -> known), info -> {
+        whenDone(components.ends().orLastKnown(stream, watermark.describe(), false, known -> known), info -> {
             head = Math.max(head, info.head());
             tail = Math.max(tail, info.tail());
             ArchiveStatus archive = info.archive();
@@ -163,12 +166,12 @@ final class PartitionReader implements CatchUpTurns.Holder {
             } else if (buffer.end() <= info.tail()) {
                 follow();
             } else {
-                whenDone(components.latest().find(stream), latest -> compare(latest, sinceNanos));
+                whenDone(components.ends().latest(stream), latest -> compare(latest, sinceNanos));
             }
         });
     }
 
-    private void compare(LatestOffsets.Latest latest, long sinceNanos) {
+    private void compare(End latest, long sinceNanos) {
         tail = Math.max(tail, latest.offset());
         if (buffer.end() <= latest.offset()) {
             follow();
@@ -462,7 +465,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets and the error for the current fetch, given the result of its {@link OwnerCheck}. */
+    /** Updates the offsets and the error for the current fetch, given the result of its {@link EndOffsets#confirmOwners}. */
     void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.

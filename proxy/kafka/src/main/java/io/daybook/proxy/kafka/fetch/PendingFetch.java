@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
+import io.daybook.proxy.ends.DeferredCheck;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.kafka.api.Topic;
@@ -8,6 +9,7 @@ import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.service.Action;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -156,9 +158,10 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
-        OwnerCheck owners = components.owners();
-        this.checkDeferred = owners.deferred().suits(message);
-        this.ownersConfirmed = checkDeferred ? owners.deferred().next() : owners.check();
+        DeferredCheck deferred = components.ends().deferredCheck();
+        this.checkDeferred = message.minBytes() > 0 && deferred.suits(Duration.ofMillis(message.maxWaitMs()));
+        this.ownersConfirmed =
+                checkDeferred ? deferred.next() : components.ends().confirmOwners();
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
@@ -190,7 +193,7 @@ final class PendingFetch {
     }
 
     void start() {
-        components.owners().deferred().addFetches(1);
+        components.ends().deferredCheck().addFetches(1);
         step(() -> {
             Map<FetchTarget.TopicKey, CompletableFuture<Topic>> lookups = new HashMap<>();
             for (Slot slot : ranked) {
@@ -262,7 +265,7 @@ final class PendingFetch {
         if (reader.wasLeader()) {
             // A leader that is not the owner needs the metadata store to start reading.
             if (components.streams().isOwnedByAnotherBroker(partition)
-                    || (!components.outages().mayBeShared()
+                    || (!components.ends().outages().mayBeShared()
                             && reader.startLeaderCheck(components.clock().nanos())
                             && components.streams().isLedByAnotherBroker(partition))) {
                 refuse(slot, Errors.NOT_LEADER_OR_FOLLOWER);
@@ -307,7 +310,7 @@ final class PendingFetch {
         if (!ownersConfirmed.isDone()) {
             if (checkDeferred && !ranked.stream().allMatch(Slot::isCaughtUp)) {
                 checkDeferred = false;
-                components.owners().deferred().expedite();
+                components.ends().deferredCheck().expedite();
             }
             return;
         }
@@ -515,7 +518,7 @@ final class PendingFetch {
 
     private void stop() {
         if (!finished) {
-            components.owners().deferred().addFetches(-1);
+            components.ends().deferredCheck().addFetches(-1);
         }
         finished = true;
         if (timer != null) {

@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.ConnectionState;
@@ -26,18 +27,12 @@ public final class ReadApis {
             StreamService service,
             ProxyComponents components) {
         PartitionStreams streams = new PartitionStreams(catalog, brokers, service.reads());
-        LatestOffsets latest = new LatestOffsets(service.reads(), service.writes());
+        EndOffsets ends = new EndOffsets(components, service);
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
-        OwnerCheck owners = new OwnerCheck(components);
-        OutageScope outages = new OutageScope(components, owners);
-        HighWatermarks watermarks = new HighWatermarks(components, service, latest, owners, outages);
-        // The subscriptions end with the namespace.
-        components.namespace().cache().subscribe(owners);
-        components.namespace().cache().subscribe(watermarks);
         catalog.onPartitionAdded(added -> {
             if (streams.isLeader(added)) {
-                watermarks.expectConsumers(service.reads().stream(added.stream()));
+                ends.expectConsumers(service.reads().stream(added.stream()));
             }
         });
         Semaphore sessionBytes = new Semaphore(
@@ -46,10 +41,7 @@ public final class ReadApis {
         IntSupplier sessionIds = () -> lastSession.updateAndGet(id -> id % Integer.MAX_VALUE + 1);
         FetchComponents shared = new FetchComponents(
                 streams,
-                latest,
-                watermarks,
-                owners,
-                outages,
+                ends,
                 service.reads(),
                 service.memory().responses(),
                 service.memory().readers(),
@@ -64,11 +56,8 @@ public final class ReadApis {
                                     shared, new FetchSession(sessionBytes, sessionIds), connection.executor()))
                     .fetch(request);
         });
-        apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, latest, watermarks, components));
-        apis.add(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecordsHandler(streams, latest, service.streams()));
-        return () -> {
-            outages.close();
-            owners.close();
-        };
+        apis.add(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsetsHandler(streams, ends, components));
+        apis.add(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecordsHandler(streams, ends, service.streams()));
+        return ends::close;
     }
 }

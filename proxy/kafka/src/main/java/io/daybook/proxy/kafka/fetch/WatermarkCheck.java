@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
+import io.daybook.proxy.ends.EndOffsets.Watermark;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ final class WatermarkCheck {
     private static final long RETRY_BACKOFF_MILLIS = 100;
 
     private final TopicPartition partition;
-    private final HighWatermarks.Watermark watermark;
+    private final Watermark watermark;
     private final Clock clock;
     private final EventExecutor executor;
     private final Runnable onChange;
@@ -35,11 +36,7 @@ final class WatermarkCheck {
 
     /** @param onChange called when {@link #poll} should be called again */
     WatermarkCheck(
-            TopicPartition partition,
-            HighWatermarks.Watermark watermark,
-            Clock clock,
-            EventExecutor executor,
-            Runnable onChange) {
+            TopicPartition partition, Watermark watermark, Clock clock, EventExecutor executor, Runnable onChange) {
         this.partition = partition;
         this.watermark = watermark;
         this.clock = clock;

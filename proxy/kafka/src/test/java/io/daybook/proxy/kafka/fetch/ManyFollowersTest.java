@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
+import io.daybook.proxy.ends.DeferredCheck;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.LogRecord;

@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.message.FetchRequestData;
 import org.junit.jupiter.api.Test;
 
 class DeferredCheckTest {
@@ -42,11 +41,10 @@ class DeferredCheckTest {
 
     @Test
     void defersOnlyLongPollsAtABusyProxy() {
-        FetchRequestData poll = new FetchRequestData().setMinBytes(1).setMaxWaitMs(500);
+        Duration poll = Duration.ofMillis(500);
         assertThat(deferred.suits(poll)).isFalse();
         deferred.addFetches(DeferredCheck.FETCHES_MIN);
         assertThat(deferred.suits(poll)).isTrue();
-        assertThat(deferred.suits(poll.duplicate().setMinBytes(0))).isFalse();
-        assertThat(deferred.suits(poll.duplicate().setMaxWaitMs(1))).isFalse();
+        assertThat(deferred.suits(Duration.ofMillis(1))).isFalse();
     }
 }

@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerCheck.class);
     private static final Duration SURVEY_TIMEOUT = Duration.ofMillis(100);
-    private static final Duration TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS);
+    static final Duration TIMEOUT = Duration.ofMillis(250);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** A request for epochs must name a stream, which need not exist. */

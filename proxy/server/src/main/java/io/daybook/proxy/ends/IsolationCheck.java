@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.ledger.StreamEpochs;
 import io.daybook.ledger.StreamEpochs.Connection;

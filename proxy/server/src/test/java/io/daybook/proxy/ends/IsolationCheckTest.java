@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import static io.daybook.ledger.StreamEpochs.Connection.CONNECTED;
 import static io.daybook.ledger.StreamEpochs.Connection.DISCONNECTED;

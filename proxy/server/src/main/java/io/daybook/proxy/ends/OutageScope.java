@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
-final class OutageScope implements AutoCloseable {
+public final class OutageScope implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OutageScope.class);
 
     private static final Duration INTERVAL = Duration.ofMillis(500);
@@ -63,12 +63,12 @@ final class OutageScope implements AutoCloseable {
     }
 
     /** Returns whether the other proxies, if any, seem to have lost the metadata store too. */
-    boolean isShared() {
+    public boolean isShared() {
         return mayBeShared() && !isolation.mayBeIsolated();
     }
 
     /** Returns whether this proxy seems to have lost the metadata store, and no other is known to have it. */
-    boolean mayBeShared() {
+    public boolean mayBeShared() {
         return isOutageSuspected() && !othersAdvance;
     }
 

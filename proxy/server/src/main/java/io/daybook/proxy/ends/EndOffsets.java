@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -11,6 +11,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.service.TailInfo;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
@@ -27,7 +28,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.kafka.common.errors.KafkaStorageException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: thread-safe. The lanes are guarded by a lock, because the loops of all streams use them.
  */
-final class HighWatermarks implements MetadataCache.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(HighWatermarks.class);
+public final class EndOffsets implements MetadataCache.Listener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(EndOffsets.class);
 
     /** How long a new reader or ListOffsets waits for the metadata of an idle stream that is being fetched. */
     private static final Duration IDLE_LOOKUP_TIMEOUT = Duration.ofSeconds(1);
@@ -64,7 +64,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     private static final long UNWATCHED_AGE_NANOS = 1_000_000_000;
 
     /** How long a fetch waits for the metadata of a stream that is not known to have changed. */
-    private static final Duration RECHECK_TIMEOUT = Duration.ofNanos(WatermarkCheck.HOLD_NANOS / 2);
+    private static final Duration RECHECK_TIMEOUT = Duration.ofNanos(OwnerCheck.TIMEOUT.toNanos() / 2);
 
     /** How many recoveries and barriers run concurrently. Streams with waiting appends must not queue behind them. */
     private static final int LANES = 16;
@@ -95,25 +95,47 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
     }
 
-    /** Creates an instance, which the caller must subscribe to the metadata cache. */
-    HighWatermarks(
-            ProxyComponents components,
-            StreamService service,
-            LatestOffsets latest,
-            OwnerCheck owners,
-            OutageScope outages) {
-        this.owners = owners;
-        this.outages = outages;
+    /** Creates the service, and starts its background checks. */
+    public EndOffsets(ProxyComponents components, StreamService service) {
+        this.owners = new OwnerCheck(components);
+        this.outages = new OutageScope(components, owners);
         this.history = new HistoryPrefetcher(components.loop());
         this.components = components;
         this.metadata = components.namespace().cache();
         this.epochs = new EpochCheck(metadata::surveyEpochs, components.loop());
         this.service = service;
-        this.latest = latest;
+        this.latest = new LatestOffsets(service.reads(), service.writes());
+        // The subscriptions end with the namespace.
+        metadata.subscribe(owners);
+        metadata.subscribe(this);
+    }
+
+    /** Finds the end of a stream with requests of its own. Concurrent callers share them. */
+    public CompletableFuture<End> latest(LogStream stream) {
+        return latest.find(stream);
+    }
+
+    /** Starts the check of the owners that a fetch passes to its watermarks. Never fails. */
+    public CompletableFuture<Boolean> confirmOwners() {
+        return owners.check();
+    }
+
+    public DeferredCheck deferredCheck() {
+        return owners.deferred();
+    }
+
+    public OutageScope outages() {
+        return outages;
+    }
+
+    @Override
+    public void close() {
+        outages.close();
+        owners.close();
     }
 
     /** Returns the watermark that the readers of a stream share. The caller must release it once. */
-    Watermark acquire(LogStream stream) {
+    public Watermark acquire(LogStream stream) {
         return Objects.requireNonNull(watched.compute(stream.id(), (id, existing) -> {
             Watermark watermark = existing == null ? new Watermark(stream) : existing;
             watermark.users.incrementAndGet();
@@ -135,7 +157,7 @@ final class HighWatermarks implements MetadataCache.Listener {
      *
      * @param needsEnd whether the result must include all records; otherwise it needs no confirmation during an outage
      */
-    <T> CompletableFuture<T> orLastKnown(
+    public <T> CompletableFuture<T> orLastKnown(
             LogStream stream, CompletableFuture<T> lookup, boolean needsEnd, Function<StreamInfo, T> derive) {
         Watermark watermark = watched.get(stream.id());
         Description known = watermark == null ? null : watermark.last;
@@ -166,12 +188,13 @@ final class HighWatermarks implements MetadataCache.Listener {
                         }));
     }
 
-    private static KafkaStorageException unconfirmed() {
-        return new KafkaStorageException("its end cannot be confirmed without ZooKeeper");
+    private static StreamException unconfirmed() {
+        return new StreamException.Unavailable(
+                StreamException.Outcome.NOT_APPLIED, "its end cannot be confirmed without ZooKeeper", null);
     }
 
     /** Keeps the offsets of a new partition known, because running groups may first ask for them during an outage. */
-    void expectConsumers(LogStream stream) {
+    public void expectConsumers(LogStream stream) {
         Watermark watermark = acquire(stream);
         Async.on(watermark.loop, () -> {
                     watermark.loop.schedule(DISCOVERY_TIME.toNanos(), watermark::release);
@@ -183,7 +206,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     }
 
     /** Returns whether a stream is being fetched or was just added, and has been described. */
-    boolean isKnown(LogStream stream) {
+    public boolean isKnown(LogStream stream) {
         Watermark watermark = watched.get(stream.id());
         return watermark != null && watermark.last != null;
     }
@@ -195,7 +218,7 @@ final class HighWatermarks implements MetadataCache.Listener {
     }
 
     /** The high watermark of one stream. Its queries run on the stream's loop. */
-    final class Watermark {
+    public final class Watermark {
         private final LogStream stream;
         private final Loop loop;
         private final SharedRequest<Long> queries;
@@ -219,7 +242,7 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         /** Describes the stream, and keeps the result for {@link #peek}. */
-        CompletableFuture<StreamInfo> describe() {
+        public CompletableFuture<StreamInfo> describe() {
             long changesBefore = changes.get();
             long gapsBefore = owners.gaps();
             long now = loop.clock().nanos();
@@ -234,12 +257,12 @@ final class HighWatermarks implements MetadataCache.Listener {
          *
          * @param ownersConfirmed the result of the fetch's {@link OwnerCheck}
          */
-        OptionalLong peek(boolean ownersConfirmed) {
+        public OptionalLong peek(boolean ownersConfirmed) {
             return knowsOwner(ownersConfirmed) ? knownOffset() : OptionalLong.empty();
         }
 
         /** Finds an offset after the records that were acknowledged before the fetch's {@link OwnerCheck}. */
-        CompletableFuture<Long> query(boolean ownersConfirmed) {
+        public CompletableFuture<Long> query(boolean ownersConfirmed) {
             return Async.on(loop, knowsOwner(ownersConfirmed) ? queries::next : ownerQueries::next);
         }
 
@@ -424,14 +447,15 @@ final class HighWatermarks implements MetadataCache.Listener {
         }
 
         private CompletableFuture<Long> latestOffset() {
-            return latest.find(stream).thenApply(LatestOffsets.Latest::offset);
+            return latest.find(stream).thenApply(End::offset);
         }
 
         private Promise<Long> inLane(Supplier<CompletableFuture<Long>> request) {
             Promise<Boolean> started = loop.promise();
             Promise<Long> result = started.thenCompose(turn -> {
                 if (users.get() == 0) {
-                    throw new KafkaStorageException("the partition is no longer being fetched");
+                    throw new StreamException.Unavailable(
+                            StreamException.Outcome.NOT_APPLIED, "the partition is no longer being fetched", null);
                 }
                 OptionalLong offset = knownOffset();
                 return offset.isPresent() ? loop.completed(offset.getAsLong()) : loop.<Long>adopt(request.get());
@@ -441,7 +465,7 @@ final class HighWatermarks implements MetadataCache.Listener {
             return result;
         }
 
-        void release() {
+        public void release() {
             if (watched.computeIfPresent(stream.id(), (id, same) -> users.decrementAndGet() == 0 ? null : same)
                     == null) {
                 releaseHistory.run();

@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import org.apache.kafka.common.message.FetchRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,10 +14,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: thread-safe. The pending result is confined to the loop.
  */
-final class DeferredCheck {
+public final class DeferredCheck {
     static final Duration DELAY = Duration.ofMillis(10);
     /** With fewer fetches in progress, checks cost little, and deferring them would only delay deliveries. */
-    static final int FETCHES_MIN = 16;
+    public static final int FETCHES_MIN = 16;
 
     private final Supplier<CompletableFuture<Boolean>> check;
     private final Loop loop;
@@ -33,17 +32,17 @@ final class DeferredCheck {
     }
 
     /** Counts fetches that start or end. */
-    void addFetches(int delta) {
+    public void addFetches(int delta) {
         fetches.addAndGet(delta);
     }
 
-    /** Returns whether the proxy is busy, and the fetch is willing to wait. */
-    boolean suits(FetchRequestData fetch) {
-        return fetches.get() >= FETCHES_MIN && fetch.minBytes() > 0 && fetch.maxWaitMs() > DELAY.toMillis();
+    /** Returns whether the proxy is busy, and a fetch that waits this long for records can wait for the check too. */
+    public boolean suits(Duration waitMax) {
+        return fetches.get() >= FETCHES_MIN && waitMax.compareTo(DELAY) > 0;
     }
 
     /** Completes with the result of a check that starts after this call, and within {@link #DELAY}. */
-    CompletableFuture<Boolean> next() {
+    public CompletableFuture<Boolean> next() {
         return Async.on(loop, () -> {
             Promise<Boolean> shared = pending;
             if (shared == null) {
@@ -56,7 +55,7 @@ final class DeferredCheck {
     }
 
     /** Starts the pending check now, if there is one. */
-    void expedite() {
+    public void expedite() {
         loop.execute(this::start);
     }
 

@@ -1,10 +1,10 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.StreamEpochs;
-import io.daybook.proxy.kafka.fetch.EpochCheck.Result;
+import io.daybook.proxy.ends.EpochCheck.Result;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.StreamId;
 import java.time.Duration;

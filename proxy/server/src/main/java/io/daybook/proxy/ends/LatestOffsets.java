@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.fetch;
+package io.daybook.proxy.ends;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.proxy.service.Caller;
@@ -31,24 +31,17 @@ final class LatestOffsets {
     private final ReadOperations reads;
     private final WriteOperations writes;
     // For each stream with a query in flight, the callers that wait for the next query.
-    private final Map<StreamId, List<CompletableFuture<Latest>>> waiting = new HashMap<>();
-
-    /**
-     * The end of a stream.
-     *
-     * @param certain false if a direct writer owns the stream, and so may have acknowledged later records
-     */
-    record Latest(long offset, boolean certain) {}
+    private final Map<StreamId, List<CompletableFuture<End>>> waiting = new HashMap<>();
 
     LatestOffsets(ReadOperations reads, WriteOperations writes) {
         this.reads = reads;
         this.writes = writes;
     }
 
-    CompletableFuture<Latest> find(LogStream stream) {
-        CompletableFuture<Latest> result = new CompletableFuture<>();
+    CompletableFuture<End> find(LogStream stream) {
+        CompletableFuture<End> result = new CompletableFuture<>();
         synchronized (this) {
-            List<CompletableFuture<Latest>> next = waiting.putIfAbsent(stream.id(), new ArrayList<>());
+            List<CompletableFuture<End>> next = waiting.putIfAbsent(stream.id(), new ArrayList<>());
             if (next != null) {
                 next.add(result);
                 return result;
@@ -58,24 +51,24 @@ final class LatestOffsets {
         return result;
     }
 
-    private void query(LogStream stream, List<CompletableFuture<Latest>> callers) {
+    private void query(LogStream stream, List<CompletableFuture<End>> callers) {
         reads.describe(stream).thenCompose(this::confirm).whenComplete((latest, failure) -> {
-            for (CompletableFuture<Latest> caller : callers) {
+            for (CompletableFuture<End> caller : callers) {
                 if (failure == null) {
                     caller.complete(latest);
                 } else {
                     caller.completeExceptionally(Futures.cause(failure));
                 }
             }
-            List<CompletableFuture<Latest>> next = takeWaiting(stream.id());
+            List<CompletableFuture<End>> next = takeWaiting(stream.id());
             if (!next.isEmpty()) {
                 query(stream, next);
             }
         });
     }
 
-    private synchronized List<CompletableFuture<Latest>> takeWaiting(StreamId stream) {
-        List<CompletableFuture<Latest>> next = Objects.requireNonNull(waiting.remove(stream));
+    private synchronized List<CompletableFuture<End>> takeWaiting(StreamId stream) {
+        List<CompletableFuture<End>> next = Objects.requireNonNull(waiting.remove(stream));
         if (!next.isEmpty()) {
             waiting.put(stream, new ArrayList<>());
         }
@@ -83,17 +76,17 @@ final class LatestOffsets {
     }
 
     /** Asks the owning proxy, unless the metadata is conclusive. A segment without an owner is recovered first. */
-    private CompletableFuture<Latest> confirm(StreamInfo info) {
+    private CompletableFuture<End> confirm(StreamInfo info) {
         if (hasEnded(info)) {
-            return CompletableFuture.completedFuture(new Latest(info.tail(), true));
+            return CompletableFuture.completedFuture(new End(info.tail(), true));
         }
-        CompletableFuture<Latest> committed = CompletableFuture.completedFuture(new Latest(info.tail(), false));
+        CompletableFuture<End> committed = CompletableFuture.completedFuture(new End(info.tail(), false));
         StreamOwner owner = info.owner();
         if (owner != null && !Redirects.isProxy(owner.address())) {
             return committed;
         }
         return writes.tail(PORT, StreamRef.of(info.name(), info.id()))
-                .thenApply(exact -> new Latest(exact.tail(), true))
+                .thenApply(exact -> new End(exact.tail(), true))
                 .exceptionallyCompose(
                         failure -> isDirectOwner(failure) ? committed : CompletableFuture.failedFuture(failure));
     }
