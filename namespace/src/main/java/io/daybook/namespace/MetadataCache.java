@@ -114,6 +114,12 @@ public interface MetadataCache {
     /** Returns the timeout of the session with the metadata store. */
     Duration sessionTimeout();
 
+    /** Asks the bookies for their versions and connections, which do not depend on a stream. */
+    default CompletableFuture<StreamEpochs.Survey> surveyBookies() {
+        // The request must name a stream, which need not exist.
+        return surveyEpochs(List.of(new StreamId(1)));
+    }
+
     /** Asks the bookies for the latest owners of some streams, without using the metadata store. */
     default CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams) {
         return surveyEpochs(streams, Duration.ZERO);

@@ -6,6 +6,7 @@ import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.SharedRequests;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
@@ -59,7 +60,7 @@ public final class StreamDirectory {
     private final NamespaceFeatures features;
     private final Entropy entropy;
     private final Loop loop;
-    private final NameLookups lookups;
+    private final SharedRequests<StreamName, @Nullable StreamId> lookups;
 
     /** Creates the directory of a namespace without writers. */
     public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes streams, Entropy entropy, Loop loop) {
@@ -82,12 +83,13 @@ public final class StreamDirectory {
         this.entropy = entropy;
         this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
-        this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
+        this.lookups = new SharedRequests<StreamName, @Nullable StreamId>(
+                name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
 
     /** Resolves a name with a linearizable read. Completes with the id of the stream, or with null if there is none. */
     public Promise<@Nullable StreamId> find(StreamName name) {
-        return lookups.find(name);
+        return lookups.next(name);
     }
 
     /** Resolves a name without a quorum, so the stream may have lost it. A null result is linearizable. */

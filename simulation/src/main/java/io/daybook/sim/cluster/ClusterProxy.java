@@ -20,6 +20,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.EndProbe;
 import io.daybook.sim.stream.SimForwarder;
 import io.daybook.sim.stream.SimProxyLinks;
 import io.daybook.stream.StreamException;
@@ -44,6 +45,7 @@ final class ClusterProxy {
     private final boolean keepsStreams;
     private @Nullable OwnedStreams streams;
     private @Nullable StreamService service;
+    private @Nullable EndProbe probe;
     private int generation;
     private @Nullable Duration failureTimeout;
 
@@ -73,6 +75,16 @@ final class ClusterProxy {
     @Nullable
     StreamService service() {
         return node.alive() ? service : null;
+    }
+
+    /** Returns the probe of the ends of streams, or null while the proxy is down or starting. */
+    @Nullable
+    EndProbe endProbe() {
+        StreamService running = service();
+        if (running != null && probe == null) {
+            probe = new EndProbe(node.world(), running);
+        }
+        return running == null ? null : probe;
     }
 
     /** A request that gets no response, because its proxy stops, times out. */
@@ -124,6 +136,7 @@ final class ClusterProxy {
     void start() {
         streams = null;
         service = null;
+        probe = null;
         int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
             Duration idleRelease = random.below(4) == 0 && !keepsStreams ? Duration.ofSeconds(1) : Duration.ofDays(1);

@@ -28,6 +28,8 @@ enum Invariant {
 
     /** A request by name reaches the stream that has the name, and a read includes all segments that have ended. */
     NAME_CURRENT("H10"),
+    /** The end that a fetch or a lookup reports includes every earlier acknowledgement. */
+    END_INCLUDES_ACKNOWLEDGED("H11"),
     /** The archive alone yields a correct prefix of each stream. */
     ARCHIVE_COMPLETE("A3"),
     /** Once faults end, everything that is due is copied, evicted and deleted. */

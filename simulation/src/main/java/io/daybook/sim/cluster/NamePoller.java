@@ -11,6 +11,7 @@ import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.EndProbe;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -33,12 +34,15 @@ final class NamePoller {
     private final SimWorld world;
     private final SimRandom random;
     private final Catalog catalog;
+    // A fetch recovers the stream of a failed owner, so some runs leave that to the appends and the janitor.
+    private final boolean checksEnds;
 
     NamePoller(SimCluster cluster, Catalog catalog) {
         this.cluster = cluster;
         this.world = cluster.world();
         this.random = world.random("poller");
         this.catalog = catalog;
+        this.checksEnds = random.flip();
     }
 
     /** Sometimes delays the notifications of a proxy, so that it does not learn of the next command in time. */
@@ -73,6 +77,16 @@ final class NamePoller {
                                     world, "a read of '%s' through %s %s".formatted(name, proxy.address(), problem));
                         }
                     }));
+            EndProbe probe = checksEnds ? proxy.endProbe() : null;
+            if (probe != null && expected != null) {
+                probe.check(
+                        name, expected.handle().id(), expected.acknowledgedTail(), random.below(5) == 0, problem -> {
+                            if (certain.getAsBoolean()) {
+                                Invariant.END_INCLUDES_ACKNOWLEDGED.report(
+                                        world, "for '%s' at %s, %s".formatted(name, proxy.address(), problem));
+                            }
+                        });
+            }
         }
     }
 

@@ -2,15 +2,13 @@ package io.daybook.sim.stream;
 
 import io.daybook.proxy.ends.End;
 import io.daybook.proxy.ends.EndOffsets;
-import io.daybook.proxy.ends.EndOffsets.Watermark;
+import io.daybook.proxy.ends.Watermark;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.StreamInfo;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -22,33 +20,32 @@ public final class EndProbe {
     private final EndOffsets ends;
     private final Map<StreamId, Watermark> watermarks = new TreeMap<>();
 
-    public EndProbe(SimWorld world, StreamService service, EndOffsets ends) {
+    public EndProbe(SimWorld world, StreamService service) {
         this.world = world;
         this.service = service;
-        this.ends = ends;
+        this.ends = service.ends();
+        ends.startWatching();
     }
 
     /**
-     * Starts a fetch, and sometimes a lookup. Either may fail, but must not report a lower end.
+     * Starts a fetch, and sometimes a lookup. Either may fail, but must not report a lower end, except for a direct writer.
      *
      * @param acknowledged the offset after the last record that has been acknowledged so far
      */
     public void check(String name, StreamId id, long acknowledged, boolean lookUp, Consumer<String> onViolation) {
         LogStream stream = service.reads().stream(StreamRef.of(name, id));
         Watermark watermark = watermarks.computeIfAbsent(id, first -> ends.acquire(stream));
-        CompletableFuture<Long> end = lookUp
-                ? ends.orLastKnown(stream, ends.latest(stream).thenApply(End::offset), true, StreamInfo::tail)
+        CompletableFuture<End> result = lookUp
+                ? ends.orLastKnown(stream, ends.latest(stream), true, info -> new End(info.tail(), true))
                 : ends.confirmOwners().thenCompose(confirmed -> {
-                    OptionalLong known = watermark.peek(confirmed);
-                    return known.isPresent()
-                            ? CompletableFuture.completedFuture(known.getAsLong())
-                            : watermark.query(confirmed);
+                    End known = watermark.peek(confirmed);
+                    return known != null ? CompletableFuture.completedFuture(known) : watermark.query(confirmed);
                 });
-        end.whenComplete(world.checked((offset, failure) -> {
+        result.whenComplete(world.checked((end, failure) -> {
             world.checkForBug(failure);
-            if (offset != null && offset < acknowledged) {
+            if (end != null && end.certain() && end.offset() < acknowledged) {
                 onViolation.accept("%s reports the end %d after offset %d was acknowledged"
-                        .formatted(lookUp ? "a lookup" : "a fetch", offset, acknowledged - 1));
+                        .formatted(lookUp ? "a lookup" : "a fetch", end.offset(), acknowledged - 1));
             }
         }));
     }

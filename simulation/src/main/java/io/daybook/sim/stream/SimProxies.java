@@ -6,7 +6,6 @@ import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
-import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OwnedStreams;
@@ -25,7 +24,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +46,7 @@ final class SimProxies {
     private boolean reliable;
     private Duration failureTimeout = Duration.ofSeconds(2);
 
-    private record Proxy(Namespace namespace, OwnedStreams owned, StreamService service, Supplier<EndProbe> ends) {}
+    private record Proxy(Namespace namespace, OwnedStreams owned, StreamService service) {}
 
     SimProxies(StreamWorld world, List<String> names) {
         this.world = world;
@@ -129,13 +127,7 @@ final class SimProxies {
                                     DataSize.mebibytes(64), sim.node(name).clock()));
                     ProxyComponents components = new ProxyComponents(namespace, owned, tails, loops);
                     StreamService service = new StreamService(components, new SimForwarder(linkOf(name)));
-                    running.put(
-                            name,
-                            new Proxy(
-                                    namespace,
-                                    owned,
-                                    service,
-                                    () -> new EndProbe(sim, service, new EndOffsets(components, service))));
+                    running.put(name, new Proxy(namespace, owned, service));
                 }));
     }
 
@@ -143,9 +135,7 @@ final class SimProxies {
     @Nullable
     EndProbe endProbe(String name) {
         Proxy proxy = running.get(name);
-        return proxy == null
-                ? null
-                : probes.computeIfAbsent(name, first -> proxy.ends().get());
+        return proxy == null ? null : probes.computeIfAbsent(name, first -> new EndProbe(sim, proxy.service()));
     }
 
     @Nullable

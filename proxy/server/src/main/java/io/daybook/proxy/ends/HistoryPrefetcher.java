@@ -3,7 +3,6 @@ package io.daybook.proxy.ends;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.stream.LogStream;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -19,7 +18,7 @@ final class HistoryPrefetcher {
 
     private final Loop loop;
     private final Map<Object, MetadataCache.Prefetching> waiting = new LinkedHashMap<>();
-    private final Map<Object, Runnable> started = new HashMap<>();
+    private final Map<Object, Runnable> started = new LinkedHashMap<>();
     private boolean scheduled;
 
     HistoryPrefetcher(Loop loop) {

@@ -1,103 +1,81 @@
 package io.daybook.proxy.ends;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
-import io.daybook.proxy.service.Caller;
-import io.daybook.proxy.service.ReadOperations;
-import io.daybook.proxy.service.StreamRef;
-import io.daybook.proxy.service.WriteOperations;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.SharedRequests;
+import io.daybook.namespace.MetadataCache;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.wire.Redirects;
-import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
-import io.daybook.stream.StreamOwner;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
- * Finds the offset after the last acknowledged record of a stream. The callers that wait for one stream share a query,
- * but a caller never joins a query that has already started, because its result could miss an acknowledged record.
+ * Finds the end of a stream from a new description. Unlike a {@link Watermark}, that costs a request to the metadata
+ * store, or a write by the owner.
  *
- * <p>Thread safety: thread-safe. The state is guarded by a lock, because the threads of all connections call this class.
+ * <p>Thread safety: thread-safe. The state of each stream is confined to its loop.
  */
 final class LatestOffsets {
-    // A shared query has no single client. Each caller has checked its client's permissions.
-    static final Caller PORT = Caller.unrestricted("kafka-offsets");
+    private final ProxyComponents components;
+    private final MetadataCache metadata;
+    private final EndOffsets.Owners owners;
+    private final Map<Loop, SharedRequests<StreamId, End>> queries = new LinkedHashMap<>();
 
-    private final ReadOperations reads;
-    private final WriteOperations writes;
-    // For each stream with a query in flight, the callers that wait for the next query.
-    private final Map<StreamId, List<CompletableFuture<End>>> waiting = new HashMap<>();
-
-    LatestOffsets(ReadOperations reads, WriteOperations writes) {
-        this.reads = reads;
-        this.writes = writes;
-    }
-
-    CompletableFuture<End> find(LogStream stream) {
-        CompletableFuture<End> result = new CompletableFuture<>();
-        synchronized (this) {
-            List<CompletableFuture<End>> next = waiting.putIfAbsent(stream.id(), new ArrayList<>());
-            if (next != null) {
-                next.add(result);
-                return result;
-            }
+    LatestOffsets(ProxyComponents components, EndOffsets.Owners owners) {
+        this.components = components;
+        this.metadata = components.namespace().cache();
+        this.owners = owners;
+        for (Loop loop : components.loops().all()) {
+            queries.put(
+                    loop,
+                    new SharedRequests<>(
+                            id -> Async.on(
+                                    loop,
+                                    () -> metadata.describeConfirmed(id)
+                                            .thenCompose(info -> confirm(info, () -> metadata.describeConfirmed(id)))),
+                            loop));
         }
-        query(stream, List.of(result));
-        return result;
     }
 
-    private void query(LogStream stream, List<CompletableFuture<End>> callers) {
-        reads.describe(stream).thenCompose(this::confirm).whenComplete((latest, failure) -> {
-            for (CompletableFuture<End> caller : callers) {
-                if (failure == null) {
-                    caller.complete(latest);
-                } else {
-                    caller.completeExceptionally(Futures.cause(failure));
-                }
-            }
-            List<CompletableFuture<End>> next = takeWaiting(stream.id());
-            if (!next.isEmpty()) {
-                query(stream, next);
-            }
-        });
+    CompletableFuture<End> find(StreamId stream) {
+        Loop loop = components.loop(stream);
+        return Async.on(loop, () -> Objects.requireNonNull(queries.get(loop)).next(stream));
     }
 
-    private synchronized List<CompletableFuture<End>> takeWaiting(StreamId stream) {
-        List<CompletableFuture<End>> next = Objects.requireNonNull(waiting.remove(stream));
-        if (!next.isEmpty()) {
-            waiting.put(stream, new ArrayList<>());
-        }
-        return next;
+    EndState stateOf(StreamInfo info) {
+        return EndState.of(info, components.namespace().registry().instanceId(), components.owned()::isRunning);
     }
 
-    /** Asks the owning proxy, unless the metadata is conclusive. A segment without an owner is recovered first. */
-    private CompletableFuture<End> confirm(StreamInfo info) {
-        if (hasEnded(info)) {
+    /** Finds the end of a stream that was described after the request had arrived. */
+    CompletableFuture<End> confirm(StreamInfo info, Supplier<CompletableFuture<StreamInfo>> describe) {
+        return stateOf(info) == EndState.ABANDONED
+                ? metadata.recoverIfOwnerless(info.id())
+                        .thenCompose(recovered -> describe.get())
+                        .thenCompose(this::askOwner)
+                : askOwner(info);
+    }
+
+    private CompletableFuture<End> askOwner(StreamInfo info) {
+        if (EndState.hasEnded(info)) {
             return CompletableFuture.completedFuture(new End(info.tail(), true));
         }
         CompletableFuture<End> committed = CompletableFuture.completedFuture(new End(info.tail(), false));
-        StreamOwner owner = info.owner();
-        if (owner != null && !Redirects.isProxy(owner.address())) {
+        if (stateOf(info) == EndState.DIRECT_WRITER) {
             return committed;
         }
-        return writes.tail(PORT, StreamRef.of(info.name(), info.id()))
-                .thenApply(exact -> new End(exact.tail(), true))
-                .exceptionallyCompose(
-                        failure -> isDirectOwner(failure) ? committed : CompletableFuture.failedFuture(failure));
-    }
-
-    /** Returns whether no record can be appended without a change of the stream's metadata. */
-    static boolean hasEnded(StreamInfo info) {
-        return info.sealed() || info.segments().stream().allMatch(segment -> segment.endOffset() >= 0);
-    }
-
-    private static boolean isDirectOwner(Throwable failure) {
-        return Futures.cause(failure) instanceof StreamException.Owned
-                && Redirects.redirectTarget(failure).isEmpty();
+        return owners.barrier(info)
+                .thenApply(offset -> new End(offset, true))
+                // A direct writer may have acquired the stream since the description.
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Owned
+                                && Redirects.redirectTarget(failure).isEmpty()
+                        ? committed
+                        : CompletableFuture.failedFuture(failure));
     }
 }

@@ -10,7 +10,7 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.PingResult;
 import io.daybook.proxy.owned.ProxyComponents;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -41,9 +41,9 @@ public final class OutageScope implements AutoCloseable {
     private final OwnerCheck owners;
     private final Loop loop;
     private final PeriodicTask checks;
-    // The first response of each proxy after the loss of the connection. A later change cannot be from before a shared
-    // outage.
-    private final Map<String, PingResult> baseline = new HashMap<>();
+    // The first response of each proxy after this one has lost its connection. If a later response counts more changes,
+    // that proxy still has the metadata store. An earlier response could lack changes from before a shared outage.
+    private final Map<String, PingResult> baseline = new LinkedHashMap<>();
     private long gapsAtBaseline;
     private volatile boolean othersAdvance;
     private final IsolationCheck isolation = new IsolationCheck();
@@ -54,6 +54,9 @@ public final class OutageScope implements AutoCloseable {
         this.owners = owners;
         this.loop = components.loop();
         this.checks = new PeriodicTask(loop, "the check of the other proxies", INTERVAL, this::check);
+    }
+
+    void start() {
         checks.start(INTERVAL);
     }
 
@@ -115,7 +118,7 @@ public final class OutageScope implements AutoCloseable {
             isolation.onProxiesResponded(loop.clock().nanos());
             return loop.completed(null);
         }
-        return loop.<StreamEpochs.Survey>adopt(metadata.surveyEpochs(OwnerCheck.ANY_STREAM))
+        return loop.<StreamEpochs.Survey>adopt(metadata.surveyBookies())
                 .thenAccept(bookies -> isolation.onSurvey(
                         bookies,
                         peers.contains(Peer.RUNNING),

@@ -8,7 +8,6 @@ import io.daybook.base.exec.SharedRequest;
 import io.daybook.ledger.StreamEpochs;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.owned.ProxyComponents;
-import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,14 +24,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
-final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
+final class OwnerCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerCheck.class);
     private static final Duration SURVEY_TIMEOUT = Duration.ofMillis(100);
     static final Duration TIMEOUT = Duration.ofMillis(250);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
-
-    /** A request for epochs must name a stream, which need not exist. */
-    static final List<StreamId> ANY_STREAM = List.of(new StreamId(1));
 
     private final MetadataCache metadata;
     private final Loop loop;
@@ -48,7 +44,6 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
     private List<Long> flushed = List.of();
     private volatile boolean failing;
 
-    /** Creates an instance, which the caller must subscribe to the metadata cache. */
     OwnerCheck(ProxyComponents components) {
         this.metadata = components.namespace().cache();
         this.loop = components.loop();
@@ -57,6 +52,9 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
         this.flushes = new SharedRequest<>(this::flush, loop);
         this.deferred = new DeferredCheck(this::check, loop);
         this.retries = new PeriodicTask(loop, "the check for new owners", RETRY_INTERVAL, this::onInterval);
+    }
+
+    void start() {
         retries.start(RETRY_INTERVAL);
     }
 
@@ -109,7 +107,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
 
     /** Completes with the versions of all bookies, or with an empty list. */
     private Promise<List<Long>> survey() {
-        return Async.withTimeout(loop, SURVEY_TIMEOUT, "asking the bookies", metadata.surveyEpochs(ANY_STREAM))
+        return Async.withTimeout(loop, SURVEY_TIMEOUT, "asking the bookies", metadata.surveyBookies())
                 .thenApply(StreamEpochs.Survey::versions)
                 .recover(TimeoutException.class, slow -> List.of());
     }
@@ -135,8 +133,7 @@ final class OwnerCheck implements MetadataCache.Listener, AutoCloseable {
         });
     }
 
-    @Override
-    public void onUnknownChanges() {
+    void onNotificationsLost() {
         gaps.incrementAndGet();
     }
 

@@ -117,14 +117,6 @@ public final class ReadOperations {
     }
 
     /**
-     * Checks with the metadata store and the owner whether an offset is beyond the tail of a {@link #stream}, whose
-     * cached tail can be outdated. Fails with Deleted or Unavailable.
-     */
-    public CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
-        return positionCheck.isBeyondTail(stream, offset);
-    }
-
-    /**
      * Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable until a restore has
      * confirmed that name.
      */

@@ -1,5 +1,6 @@
 package io.daybook.proxy.service;
 
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.stream.StreamException;
@@ -25,6 +26,7 @@ public final class StreamService {
     private final CursorOperations cursors;
     private final ProxyOperations proxies;
     private final ProxyMemory memory;
+    private final EndOffsets ends;
 
     /**
      * Creates the service of one proxy.
@@ -37,7 +39,8 @@ public final class StreamService {
         this.streams = new StreamOperations(serving, dispatcher);
         this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
-        StartPositionCheck positionCheck = new StartPositionCheck(serving.namespace(), writes);
+        this.ends = new EndOffsets(serving, writes.owners());
+        StartPositionCheck positionCheck = new StartPositionCheck(ends);
         ReadGate gate = new ReadGate(serving);
         this.reads = new ReadOperations(serving, dispatcher, positionCheck, gate);
         this.cursors = new CursorOperations(serving, dispatcher, positionCheck, gate);
@@ -68,6 +71,11 @@ public final class StreamService {
     /** Returns the operations that read records. */
     public ReadOperations reads() {
         return reads;
+    }
+
+    /** Returns the service that finds the ends of streams. It checks no permissions, so the adapter must do that. */
+    public EndOffsets ends() {
+        return ends;
     }
 
     /** Returns the operations on cursors. */

@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
@@ -18,6 +19,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterCommand;
 import java.time.Duration;
 import java.util.List;
@@ -131,18 +133,27 @@ public final class WriteOperations {
                 cleanup -> router.route(caller, stream, 0, true, this::localTail, forwarder::tail));
     }
 
-    /**
-     * Returns an offset after every record that another proxy's open writer has acknowledged. Unlike {@link #tail}, this
-     * neither writes to the stream nor keeps it owned.
-     *
-     * @param stream must have an id
-     * @param owner the URL of that proxy
-     */
-    public CompletableFuture<TailInfo> tailKnownTo(Caller caller, StreamRef stream, String owner) {
-        Forwarder.Route route = new Forwarder.Route(
-                owner, stream.name(), stream.id().orElseThrow(), caller.hops() + 1, caller.quotaName());
-        return dispatcher.run(
-                caller, Action.TAIL, stream, cleanup -> owned.whileRegistered(owner, forwarder.committedTail(route)));
+    /** Returns the requests that {@link EndOffsets} shares among clients, whose permissions are already checked. */
+    EndOffsets.Owners owners() {
+        Caller shared = Caller.unrestricted("end-offsets");
+        return new EndOffsets.Owners() {
+            @Override
+            public CompletableFuture<Long> barrier(StreamInfo stream) {
+                return tail(shared, StreamRef.of(stream.name(), stream.id())).thenApply(TailInfo::tail);
+            }
+
+            @Override
+            public CompletableFuture<Long> acknowledged(StreamInfo stream, StreamOwner owner) {
+                Forwarder.Route route =
+                        new Forwarder.Route(owner.address(), stream.name(), stream.id(), 1, shared.quotaName());
+                return dispatcher.run(
+                        shared,
+                        Action.TAIL,
+                        StreamRef.of(stream.name(), stream.id()),
+                        cleanup -> owned.whileRegistered(owner.address(), forwarder.committedTail(route))
+                                .thenApply(TailInfo::tail));
+            }
+        };
     }
 
     private CompletableFuture<TailInfo> localTail(Target target) {

@@ -4,7 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.ends.End;
 import io.daybook.proxy.ends.EndOffsets;
-import io.daybook.proxy.ends.EndOffsets.Watermark;
+import io.daybook.proxy.ends.Watermark;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -178,7 +178,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         } else if (latest.certain()) {
             failBeyondTail();
         } else if (clock.nanos() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
-            whenDone(components.reads().isBeyondTail(stream, buffer.end()), beyond -> {
+            whenDone(components.ends().isBeyondEnd(stream, buffer.end()), beyond -> {
                 if (beyond) {
                     failBeyondTail();
                 } else {
@@ -516,7 +516,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     void close() {
         state = State.CLOSED;
-        watermark.release();
+        components.ends().release(stream);
         buffer.clear();
         closeSource();
         turns.leave(this);

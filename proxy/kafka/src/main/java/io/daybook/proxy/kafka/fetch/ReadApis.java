@@ -27,7 +27,8 @@ public final class ReadApis {
             StreamService service,
             ProxyComponents components) {
         PartitionStreams streams = new PartitionStreams(catalog, brokers, service.reads());
-        EndOffsets ends = new EndOffsets(components, service);
+        EndOffsets ends = service.ends();
+        ends.startWatching();
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
         catalog.onPartitionAdded(added -> {

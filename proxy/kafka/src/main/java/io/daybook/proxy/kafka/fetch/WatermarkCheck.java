@@ -1,7 +1,8 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
-import io.daybook.proxy.ends.EndOffsets.Watermark;
+import io.daybook.proxy.ends.End;
+import io.daybook.proxy.ends.Watermark;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +61,8 @@ final class WatermarkCheck {
     /** Returns the high watermark for the current fetch. If it is not known yet, makes sure that a query runs. */
     OptionalLong poll(boolean ownersConfirmed) {
         if (confirmed.isEmpty()) {
-            confirmed = watermark.peek(ownersConfirmed);
+            End known = watermark.peek(ownersConfirmed);
+            confirmed = known == null ? confirmed : OptionalLong.of(known.offset());
         }
         if (confirmed.isPresent()) {
             waitingSinceNanos = OptionalLong.empty();
@@ -81,7 +83,7 @@ final class WatermarkCheck {
         long startedNanos = clock.nanos();
         watermark
                 .query(ownersConfirmed)
-                .whenComplete((offset, failure) -> executor.execute(() -> {
+                .whenComplete((end, failure) -> executor.execute(() -> {
                     if (failure != null) {
                         LOG.debug(
                                 "cannot confirm the high watermark of partition {}: {}",
@@ -91,7 +93,7 @@ final class WatermarkCheck {
                         return;
                     }
                     if (fetch == fetches) {
-                        confirmed = OptionalLong.of(offset);
+                        confirmed = OptionalLong.of(end.offset());
                     }
                     // If a late result ended the wait, a slow owner would delay every fetch and confirm none.
                     if (fetch == fetches || clock.nanos() - startedNanos < HOLD_NANOS) {
