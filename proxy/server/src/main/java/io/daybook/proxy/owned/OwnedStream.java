@@ -2,8 +2,10 @@ package io.daybook.proxy.owned;
 
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterClaim;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,9 @@ final class OwnedStream {
 
     /** The callbacks to run, in order, when an acquisition or a hand-over has finished. */
     final List<Runnable> waiters = new ArrayList<>();
+
+    /** The responses that wait while other streams are being acquired, in order. */
+    final Queue<Runnable> heldResponses = new ArrayDeque<>(0);
 
     State state;
 

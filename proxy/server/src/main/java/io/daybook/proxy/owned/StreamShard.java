@@ -30,6 +30,11 @@ final class StreamShard {
     // Maximum number of requests that wait for one stream.
     private static final int WAITING_MAX = 10_000;
 
+    /** For how long after its acquisition a stream yields to others, and how long each of its responses is then held. */
+    private static final long YIELD_PERIOD_NANOS = 15_000_000_000L;
+
+    private static final long HOLD_NANOS = 1_000_000_000;
+
     private final OwnershipTable table;
     private final Quotas quotas;
     private final WaitingBudget budget;
@@ -118,7 +123,7 @@ final class StreamShard {
         }
         OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
         if (owned.writer != null) {
-            serve(request, owned, owned.writer);
+            serve(request, owned, owned.writer, yieldsToBacklog(owned));
         } else if (owned.waiters.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
             request.response()
                     .completeExceptionally(budget.reject(request.target().name()));
@@ -133,7 +138,7 @@ final class StreamShard {
                 if (refusal != null && owned.id == request.target().id() && !wouldHaveWaited(target, owned, refusal)) {
                     request.response().completeExceptionally(refusal);
                 } else if (writer != null) {
-                    serve(request, owned, writer);
+                    serve(request, owned, writer, false);
                 } else {
                     // Start again: either no proxy accepted the hand-over, or the failure concerns another stream with
                     // the same name.
@@ -149,7 +154,32 @@ final class StreamShard {
         return !dead.isEmpty() && !dead.equals(joined.deadProxy) && dead.equals(Redirects.redirectTarget(refusal));
     }
 
-    private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer) {
+    /**
+     * After a proxy has failed, the clients of the first streams to be recovered would use up the processors, while the
+     * other streams still wait. So their later responses are held briefly, until the backlog has gone.
+     */
+    private boolean yieldsToBacklog(OwnedStream owned) {
+        return table.hasBacklog() && loop.clock().nanos() - owned.acquiredNanos < YIELD_PERIOD_NANOS;
+    }
+
+    private void respond(OwnedStream owned, boolean hold, Runnable response) {
+        if (hold && owned.heldResponses.isEmpty()) {
+            loop.schedule(HOLD_NANOS, () -> sendHeldResponses(owned));
+        }
+        if (hold || !owned.heldResponses.isEmpty()) {
+            owned.heldResponses.add(response);
+        } else {
+            response.run();
+        }
+    }
+
+    private static void sendHeldResponses(OwnedStream owned) {
+        while (!owned.heldResponses.isEmpty()) {
+            owned.heldResponses.remove().run();
+        }
+    }
+
+    private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer, boolean hold) {
         Target target = request.target();
         if (target.id() != writer.stream().value()) {
             recheck(request, owned);
@@ -166,8 +196,11 @@ final class StreamShard {
             table.completedRequests++;
             owned.lastUsedNanos = loop.clock().nanos();
             if (failure == null) {
-                request.response().complete(result);
-            } else if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
+                respond(owned, hold, () -> request.response().complete(result));
+                return;
+            }
+            sendHeldResponses(owned);
+            if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
                 table.release(owned);
                 serve(request.withoutRetry());
             } else {

@@ -13,6 +13,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +42,8 @@ final class WriterOpener {
     private final OwnerWaits waits;
     private final ConcurrencyLimit recoveries = new ConcurrencyLimit(PARALLELISM, PERMIT_HOLD_MAX, PERMIT_WAIT_MAX);
 
+    private final AtomicInteger unfinished = new AtomicInteger();
+
     WriterOpener(String self, String instanceId, OwnerWaits waits) {
         this.self = self;
         this.instanceId = instanceId;
@@ -55,8 +58,13 @@ final class WriterOpener {
      * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
      */
     Promise<StreamWriter> open(LogStream stream, Supplier<WriterClaim> claim, String deadProxy, Loop loop) {
-        Supplier<Promise<StreamWriter>> attempt =
-                () -> recoveries.newTicket(loop).run(() -> stream.openWriter(WriterOptions.DEFAULT, claim.get()));
+        Supplier<Promise<StreamWriter>> attempt = () -> {
+            unfinished.incrementAndGet();
+            return recoveries
+                    .newTicket(loop)
+                    .run(() -> stream.openWriter(WriterOptions.DEFAULT, claim.get()))
+                    .whenComplete((writer, failure) -> unfinished.decrementAndGet());
+        };
         return attempt.get().recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
             if (owner.isEmpty()) {
@@ -72,9 +80,9 @@ final class WriterOpener {
         });
     }
 
-    /** Returns whether streams are waiting for a permit. */
+    /** Returns whether more streams are being opened than there are permits. */
     boolean hasBacklog() {
-        return recoveries.hasWaiters();
+        return unfinished.get() > PARALLELISM;
     }
 
     /** Fails with Owned as soon as the owner responds, or another process has acquired the stream. */
