@@ -91,7 +91,8 @@ final class ArchitectureTest {
         "io.daybook.namespace.summary",
         "io.daybook.proxy.owned",
         "io.daybook.proxy.ends",
-        "io.daybook.proxy.kafka.grouplog"
+        "io.daybook.proxy.follow",
+        "io.daybook.proxy.grouplog"
     };
 
     private static final String[] SOCKETS = {"io.netty.channel..", "io.netty.bootstrap..", "io.netty.handler.."};
@@ -268,7 +269,7 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule groupStreamsUseNoKafkaClasses =
-            in("io.daybook.proxy.kafka.grouplog").mayNotImport("org.apache.kafka..");
+            in("io.daybook.proxy.grouplog").mayNotImport("org.apache.kafka..");
 
     @ArchTest
     static final ArchRule onlyTheProxyUsesGrpc =
@@ -276,7 +277,10 @@ final class ArchitectureTest {
 
     @ArchTest
     static final ArchRule theProxyServiceIsIndependentOfTransports = in(
-                    "io.daybook.proxy.service..", "io.daybook.proxy.owned..", "io.daybook.proxy.ends..")
+                    "io.daybook.proxy.service..",
+                    "io.daybook.proxy.owned..",
+                    "io.daybook.proxy.ends..",
+                    "io.daybook.proxy.follow..")
             .mayNotImport(
                     "com.linecorp.armeria..",
                     "io.grpc..",

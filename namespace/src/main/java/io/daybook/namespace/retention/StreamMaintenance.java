@@ -30,7 +30,7 @@ import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.Duty;
 import io.daybook.stream.record.proto.ReplacementUse;
-import io.daybook.stream.writer.SegmentRewriter;
+import io.daybook.stream.rewrite.SegmentRewriter;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;

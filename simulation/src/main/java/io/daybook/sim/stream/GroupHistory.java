@@ -2,7 +2,7 @@ package io.daybook.sim.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import io.daybook.proxy.grouplog.GroupRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

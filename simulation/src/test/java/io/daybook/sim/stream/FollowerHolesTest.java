@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceFeatures;
-import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.follow.SharedTails;
 import io.daybook.sim.SimNode;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.Gap;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.namespace.Namespace;
-import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.follow.SharedTails;
 import io.daybook.sim.SimMetadata;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReaderOptions;

@@ -1,6 +1,6 @@
 package io.daybook.stream.record;
 
-import com.google.protobuf.CodedInputStream;
+import io.daybook.base.error.Check;
 import io.daybook.stream.StreamException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A body that keeps the compressed records of a Kafka producer, so that Kafka consumers receive them unchanged. For other
@@ -76,14 +75,18 @@ public final class KafkaBody {
                 "Kafka records of %s bytes",
                 recordsLength);
         try {
-            RecordParser records = new RecordParser(
-                    KafkaCodecs.decompress(codec(bytes, index), bytes, index + RECORDS_INDEX, recordsLength));
+            ByteBuffer input = KafkaCodecs.decompress(codec(bytes, index), bytes, index + RECORDS_INDEX, recordsLength);
+            KafkaRecordParser record = new KafkaRecordParser(input);
+            long baseTimestamp = fields.getLong(index + BASE_TIMESTAMP_INDEX);
             RecordEncoder encoder = new RecordEncoder(plainLength);
             for (int i = 0; i < count; i++) {
-                records.copyNext(fields.getLong(index + BASE_TIMESTAMP_INDEX), encoder);
+                int end = record.readInt() + input.position();
+                record.readFields();
+                encoder.add(baseTimestamp + record.timestampDelta(), record.key(), record, record.value());
+                Check.argument(input.position() == end, "a record has a wrong length");
             }
             RecordFormat.corruptUnless(
-                    !records.input.hasRemaining() && encoder.size() == plainLength,
+                    !input.hasRemaining() && encoder.size() == plainLength,
                     "Kafka records that do not expand to %s bytes",
                     plainLength);
             return encoder.plain();
@@ -93,79 +96,6 @@ public final class KafkaBody {
                 | StreamException.Invalid
                 | StreamException.TooLarge malformed) {
             throw new StreamException.Corrupt("cannot use malformed Kafka records: " + malformed, malformed);
-        }
-    }
-
-    /** Parses uncompressed Kafka records, without an object per record. */
-    private static final class RecordParser implements HeaderSource {
-        private final ByteBuffer input;
-        private final ByteBuffer key;
-        private final ByteBuffer value;
-        private final ByteBuffer headerName;
-        private final ByteBuffer headerValue;
-        private int headersIndex;
-
-        RecordParser(ByteBuffer input) {
-            this.input = input;
-            this.key = input.duplicate();
-            this.value = input.duplicate();
-            this.headerName = input.duplicate();
-            this.headerValue = input.duplicate();
-        }
-
-        void copyNext(long baseTimestamp, RecordEncoder encoder) {
-            int length = readInt();
-            int start = input.position();
-            // The attributes are unused, and the offsets are consecutive.
-            input.get();
-            long time = baseTimestamp + CodedInputStream.decodeZigZag64(readVarint());
-            readInt();
-            ByteBuffer keyOrNull = readField(key);
-            ByteBuffer valueOrNull = readField(value);
-            headersIndex = input.position();
-            encoder.add(time, keyOrNull, this, valueOrNull);
-            if (input.position() - start != length) {
-                throw new IllegalArgumentException("a record has a wrong length");
-            }
-        }
-
-        @Override
-        public void forEach(Visitor visitor) {
-            input.position(headersIndex);
-            for (int left = readInt(); left > 0; left--) {
-                ByteBuffer name = readField(headerName);
-                if (name == null) {
-                    throw new IllegalArgumentException("a header has no name");
-                }
-                visitor.visit(name, readField(headerValue));
-            }
-        }
-
-        private @Nullable ByteBuffer readField(ByteBuffer view) {
-            int length = readInt();
-            if (length < 0) {
-                return null;
-            }
-            int start = input.position();
-            input.position(start + length);
-            return view.limit(start + length).position(start);
-        }
-
-        private int readInt() {
-            return CodedInputStream.decodeZigZag32((int) readVarint());
-        }
-
-        /** Like Kafka, this accepts numbers that are not in their shortest form, and ignores excess bits. */
-        private long readVarint() {
-            long number = 0;
-            for (int shift = 0; shift < Long.SIZE; shift += 7) {
-                byte next = input.get();
-                number |= (next & 0x7FL) << shift;
-                if (next >= 0) {
-                    return number;
-                }
-            }
-            throw new IllegalArgumentException("a number is too long");
         }
     }
 }

@@ -40,7 +40,7 @@ import org.slf4j.event.Level;
  *
  * <p>Thread safety: confined to the stream's loop.
  */
-final class ProducerTable {
+public final class ProducerTable {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerTable.class);
 
     static final int PRODUCERS_MAX = 50_000;
@@ -82,7 +82,7 @@ final class ProducerTable {
     private boolean evictionFailed;
     private boolean warnedOfEviction;
 
-    ProducerTable(CheckedClock clock) {
+    public ProducerTable(CheckedClock clock) {
         this.clock = clock;
     }
 
@@ -480,7 +480,7 @@ final class ProducerTable {
      * Returns the table as it will be when {@code sent} has been stored, and removes expired producers. The snapshot
      * must fit into one entry, so it includes append offsets only for the most recently used producers.
      */
-    List<ProducerEntry> snapshot(Iterable<BatchHeader> sent) {
+    public List<ProducerEntry> snapshot(Iterable<BatchHeader> sent) {
         if (producers.isEmpty()) {
             return List.of();
         }

@@ -3,6 +3,7 @@ package io.daybook.stream.writer;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.ShellQuoting;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -10,7 +11,6 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
-import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Mutation;
@@ -22,7 +22,6 @@ import io.daybook.stream.record.AdaptiveCompression;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.writer.SegmentLedgers.Successor;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * EMPTY      wait      none; the first batch opens a segment                   OPENING, WRITING,
  *                                                                              RELEASING
  * OPENING    wait      creating a ledger and adding it to the metadata         WRITING
- * WRITING    are sent  none, or a background metadata update (metadataBusy)    ENDING, REPAIRING
+ * WRITING    are sent  none, or a background task of the roller                ENDING, REPAIRING
  * ENDING     wait      writing the segment's end marker                        WRITING, RELEASING,
  *                                                                              REPAIRING
  * REPAIRING  wait      recovering the failed ledger to learn which batches it  WRITING; if it has the end
@@ -57,11 +56,7 @@ import org.slf4j.LoggerFactory;
  * ENDED      fail      none
  * </pre>
  *
- * <p>ENDED can follow every state.
- *
- * <p>A roll needs a successor segment. The successor is first prepared, which lists it in the metadata.
- * The roll then delays appends by only one round trip, for the end marker, and the old ledger is closed and the
- * metadata updated in the background, so a metadata outage stops no append.
+ * <p>ENDED can follow every state. A {@link SegmentRoller} decides when to roll, and prepares the next segment.
  *
  * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
  * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
@@ -71,10 +66,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SegmentChain implements OwnerLease.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
-    private static final long ROLL_RETRY_NANOS = 1_000_000_000;
-    private static final long REPAIR_BACKOFF_NANOS_MIN = 50_000_000;
-    private static final long REPAIR_BACKOFF_NANOS_MAX = 5_000_000_000L;
-    private static final Duration ROLL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Backoff REPAIR_BACKOFF = Backoff.exponential(Duration.ofMillis(50), Duration.ofSeconds(5));
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration OWNER_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
@@ -82,6 +74,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private final Loop loop;
     private final OwnerMetadataUpdates updates;
     private final SegmentLedgers ledgers;
+    private final SegmentRoller roller;
     private final OwnerWatch watch;
     private final Runnable onCapacity;
     private final BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd;
@@ -94,10 +87,6 @@ final class SegmentChain implements OwnerLease.Listener {
     private State state = State.EMPTY;
     private @Nullable SegmentWriter current;
 
-    // The configuration with which the ledger of the current segment was created.
-    private StreamConfig segmentConfig;
-    // The name in the start marker of the current segment. A restore learns of a rename only from such a marker.
-    private String segmentName;
     // The state of the stream after the last batch that was sent.
     private TailState sent;
     // Whether the writer will send no more batches.
@@ -112,21 +101,11 @@ final class SegmentChain implements OwnerLease.Listener {
     private boolean sealing;
     // The step to run when the end marker in flight is stored; null if there is no end marker in flight.
     private @Nullable Runnable afterEndMarker;
-    private @Nullable Successor successor;
-    // Whether a background task is creating or checking a successor, or storing the end of the previous segment.
-    private boolean metadataBusy;
-    // The pending results of explicit roll() calls.
-    private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
-    // Whether the successor was prepared for those calls. They then wait until the metadata shows the roll.
-    private boolean preparedOnRequest;
-    private final ArrayDeque<Promise<Void>> unrecordedRolls = new ArrayDeque<>(0);
-    private long rollPausedUntil;
-    private Loop.@Nullable Timer rollTimer;
     private Loop.@Nullable Timer closeTimer;
     // The deadline for all repairs since the last successful write; null if there has been no repair since.
     private @Nullable Deadline repairDeadline;
-    private long repairBackoffNanos;
-    // A recovered segment that will be replaced when the background metadata task has finished.
+    private int repairFailures;
+    // A recovered segment that will be replaced when the background task of the roller has finished.
     private @Nullable SegmentWriter awaitingReplacement;
     // The batches that a failed ledger did not store, which will be sent to the next segment.
     private List<PendingBatch> batchesToResend = List.of();
@@ -159,8 +138,6 @@ final class SegmentChain implements OwnerLease.Listener {
         this.committedOffset = new AtomicLong(tail.nextOffset());
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
-        this.segmentConfig = env.config();
-        this.segmentName = metadata.name();
         // A repair has its own timeout, which names the cause, so this one must be longer.
         Duration stallTimeout = env.settings().repairGiveUp().multipliedBy(2);
         this.stalls = new StallTimer(
@@ -168,7 +145,8 @@ final class SegmentChain implements OwnerLease.Listener {
                 stallTimeout,
                 () -> hasUnsent.getAsBoolean() || inFlight() > 0 || !batchesToResend.isEmpty(),
                 () -> onStall(stallTimeout, onOutage));
-        this.rollPausedUntil = loop.clock().nanos();
+        this.roller = new SegmentRoller(
+                env, ledgers, () -> state == State.WRITING && !closing, this::rollTo, this::onRollerIdle);
         this.watch = new OwnerWatch(env, metadata, this::onNewConfig, this::onTruncated, this::onMetadataRead);
         env.binding().isLost(metadata);
         env.lease().start(this);
@@ -242,7 +220,7 @@ final class SegmentChain implements OwnerLease.Listener {
         env.metrics().sent(batch);
         to.send(batch);
         if (to.mayBeHalfFull()) {
-            considerRoll();
+            roller.consider();
         }
     }
 
@@ -254,32 +232,9 @@ final class SegmentChain implements OwnerLease.Listener {
         return committedOffset.get();
     }
 
-    /**
-     * Rolls to a new segment as soon as possible, unless the current one has no records, and then completes
-     * {@code rolled}.
-     */
+    /** See {@link SegmentRoller#request}. */
     void roll(Promise<Void> rolled) {
-        if (current == null || !current.hasData()) {
-            // No roll is needed, because the next record will be the first of its segment.
-            rolled.complete(null);
-        } else {
-            rolls.add(rolled);
-            Loop.Timer timeout = loop.schedule(ROLL_TIMEOUT.toNanos(), () -> {
-                if (unrecordedRolls.remove(rolled)) {
-                    rolled.complete(null);
-                    return;
-                }
-                rolls.remove(rolled);
-                rolled.completeExceptionally(new StreamException.Unavailable(
-                        Outcome.UNKNOWN,
-                        "stream %s could not start a new segment within %s; check ZooKeeper and the bookies"
-                                .formatted(env.name(), Durations.format(ROLL_TIMEOUT)),
-                        null,
-                        true));
-            });
-            rolled.whenComplete((done, failure) -> timeout.cancel());
-            considerRoll();
-        }
+        roller.request(rolled);
     }
 
     /** Removes the leader from the stream's metadata, and then runs {@code then} unless the writer has stopped. */
@@ -330,36 +285,17 @@ final class SegmentChain implements OwnerLease.Listener {
         // No repair could succeed during a metadata outage. The stall timer limits the wait.
         next.ledger().outlastOutages();
         watchLedger(segment);
-        successor = null;
         current = segment;
         env.metrics().segments.increment();
-        segmentConfig = next.config();
-        segmentName = watch.name();
+        roller.onSwitching(segment, next.config(), watch.name());
         state = State.WRITING;
-        segment.sendStart(segmentName, watch.head());
+        segment.sendStart(watch.name(), watch.head());
         List<PendingBatch> resend = batchesToResend;
         batchesToResend = List.of();
         resend.forEach(segment::resend);
-        // The segment may have been prepared before the configuration changed.
-        considerRollIn(
-                requireRollIfOutdated(segment)
-                        ? 0
-                        : segment.nanosToNextAge(loop.clock().nanos()));
-        if (preparedOnRequest && metadataBusy) {
-            unrecordedRolls.addAll(rolls);
-            rolls.clear();
-        }
-        preparedOnRequest = false;
-        // The new segment satisfies all pending roll() calls, even if a repair created it.
-        completeAll(rolls);
+        roller.onSwitched(segment, watch.name());
         onCapacity.run();
         closeIfIdle();
-    }
-
-    private static void completeAll(ArrayDeque<Promise<Void>> calls) {
-        for (Promise<Void> call = calls.poll(); call != null; call = calls.poll()) {
-            call.complete(null);
-        }
     }
 
     /** Must be called while no batch is in flight, because all requests fail as not applied. */
@@ -380,6 +316,7 @@ final class SegmentChain implements OwnerLease.Listener {
         if (current != null) {
             open.put(current.ledger().ledger(), current.ledger().metadata());
         }
+        Successor successor = roller.successor();
         if (successor != null) {
             open.put(successor.ledger().ledger(), successor.ledger().metadata());
         }
@@ -396,12 +333,7 @@ final class SegmentChain implements OwnerLease.Listener {
                 loop.execute(() -> failIfIdle(segment, failure));
             }
         });
-        segment.ledger()
-                .rollAdvised()
-                .thenRun(() -> loop.execute(() -> {
-                    segment.requireRoll();
-                    considerRoll();
-                }));
+        segment.ledger().rollAdvised().thenRun(() -> loop.execute(() -> roller.require(segment)));
     }
 
     @Override
@@ -436,8 +368,7 @@ final class SegmentChain implements OwnerLease.Listener {
                                 latest.stored().getCompaction().getRequestedOffset(),
                                 latest.stored().getArchive().getRequestedOffset())) {
             // Only closed segments are compacted and archived.
-            current.requireRoll();
-            considerRoll();
+            roller.require(current);
         }
     }
 
@@ -496,13 +427,13 @@ final class SegmentChain implements OwnerLease.Listener {
                 } else {
                     LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
                 }
-                repair(segment);
+                repair(segment, failure);
             });
         } else if (failure instanceof LedgerException.TooLarge) {
             // A new ledger would reject the batch too.
             giveUp("a batch is too large for the bookies", failure);
         } else {
-            repair(segment);
+            repair(segment, failure);
         }
     }
 
@@ -523,128 +454,35 @@ final class SegmentChain implements OwnerLease.Listener {
 
     // ---- rolling
 
-    private void considerRoll() {
-        SegmentWriter segment = current;
-        if (state != State.WRITING || segment == null || metadataBusy || closing) {
-            return;
-        }
-        long now = loop.clock().nanos();
-        boolean paused = now - rollPausedUntil < 0;
-        Successor ready = successor;
-        boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
-        if (forced || segment.isFull(now)) {
-            if (!paused && ready == null) {
-                prepareSuccessor();
-            } else if (!paused && ready != null && (forced || env.rollBudget().tryAcquire())) {
-                rollIfUsable(segment, ready);
-            } else {
-                considerRollIn(ROLL_RETRY_NANOS);
-            }
-        } else if (ready == null && !paused && segment.isHalfFull(now)) {
-            prepareSuccessor();
-        }
-    }
-
-    /**
-     * During a metadata outage, a successor whose bookies have failed or do not know it could store nothing. Appends
-     * continue during the check.
-     */
-    private void rollIfUsable(SegmentWriter segment, Successor ready) {
-        metadataBusy = true;
-        Futures.whenDone(ready.ledger().canAppend(), loop, (usable, failure) -> {
-            if (Boolean.TRUE.equals(usable) && state == State.WRITING && !closing) {
-                metadataBusy = false;
-                sendEnd(segment, ready, () -> switchThenUpdateMetadata(ready, segment));
-            } else {
-                LOG.debug("stream={} postpones the roll to its prepared segment", env.name(), failure);
-                rollPausedUntil = loop.clock().nanos() + ROLL_RETRY_NANOS;
-                onMetadataIdle();
-            }
-        });
+    private void rollTo(Successor next) {
+        SegmentWriter old = segment();
+        sendEnd(old, next, () -> switchThenUpdateMetadata(next, old));
     }
 
     private void onNewConfig() {
         compression = new AdaptiveCompression(env.config().codec());
         if (current != null) {
             current.setLimits(watch.limits());
-            requireRollIfOutdated(current);
-            considerRollIn(0);
+            roller.onNewSettings(current, watch.name());
         }
-    }
-
-    /**
-     * Requires a roll if the name has changed, or a setting that is fixed for each ledger, and returns true in that
-     * case.
-     */
-    private boolean requireRollIfOutdated(SegmentWriter segment) {
-        StreamConfig latest = env.config();
-        boolean outdated = !latest.replication().equals(segmentConfig.replication())
-                || latest.digestType() != segmentConfig.digestType()
-                || !watch.name().equals(segmentName);
-        if (outdated) {
-            segment.requireRoll();
-        }
-        return outdated;
     }
 
     /** Rolls a segment whose records are all truncated, so that the janitor can delete them. */
     private void onTruncated(long head) {
         if (current != null && current.hasData() && sent.nextOffset() <= head) {
-            current.requireRoll();
-            considerRoll();
+            roller.require(current);
         }
     }
 
-    /** Schedules a roll check, because an idle stream has no append that would trigger one. */
-    private void considerRollIn(long nanos) {
-        if (rollTimer != null) {
-            rollTimer.cancel();
-        }
-        SegmentWriter segment = segment();
-        rollTimer = loop.schedule(nanos, () -> {
-            if (segment == current && !hasEnded()) {
-                // The timer is set first, because a roll that must wait replaces it with an earlier one.
-                considerRollIn(Math.max(segment.nanosToNextAge(loop.clock().nanos()), ROLL_RETRY_NANOS));
-                considerRoll();
-            }
-        });
-    }
-
-    /** Prepares a successor in the background. Appends continue in the current segment. */
-    private void prepareSuccessor() {
-        preparedOnRequest = !rolls.isEmpty();
-        metadataBusy = true;
-        Futures.whenDone(ledgers.prepare(), loop, (created, failure) -> {
-            if (created == null) {
-                // Keep writing to the current segment, and try again later.
-                rollPausedUntil = loop.clock().nanos() + ROLL_RETRY_NANOS;
-            } else if (hasEnded()) {
-                created.ledger().abandon();
-            } else {
-                successor = created;
-            }
-            onMetadataIdle();
-        });
-    }
-
-    /** Continues the steps that were waiting for the background metadata task. */
-    private void onMetadataIdle() {
-        completeAll(unrecordedRolls);
-        metadataBusy = false;
+    /** Continues the repair or the close that was waiting for a background task. */
+    private void onRollerIdle() {
         SegmentWriter failed = awaitingReplacement;
-        if (hasEnded()) {
-            return;
-        }
+        awaitingReplacement = null;
         if (failed != null) {
-            awaitingReplacement = null;
             replace(failed);
-            return;
+        } else {
+            closeIfIdle();
         }
-        if (!rolls.isEmpty() || rollPausedUntil - loop.clock().nanos() > 0) {
-            considerRollIn(ROLL_RETRY_NANOS);
-        }
-        considerRoll();
-        closeIfIdle();
     }
 
     /**
@@ -662,8 +500,8 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void switchThenUpdateMetadata(Successor listed, SegmentWriter old) {
-        // Set this flag before switchTo, because the batches that switchTo sends may trigger another roll.
-        metadataBusy = true;
+        // This comes before switchTo, because the batches that switchTo sends may trigger another roll.
+        roller.startRecording();
         switchTo(listed);
         if (hasEnded()) {
             return;
@@ -675,7 +513,7 @@ final class SegmentChain implements OwnerLease.Listener {
         closeAndUpdateMetadata(
                 old,
                 end -> env.mutations().completeRoll(end, listed.seq(), old.committed(), env.nowMillis()),
-                this::onMetadataIdle);
+                roller::finishTask);
     }
 
     /**
@@ -710,19 +548,19 @@ final class SegmentChain implements OwnerLease.Listener {
      * Replaces a segment whose ledger has failed. Ledger recovery determines which batches were stored. The others are
      * sent to a new segment with the same offsets, timestamps and bodies.
      */
-    private void repair(SegmentWriter failed) {
+    private void repair(SegmentWriter failed, LedgerException cause) {
         state = State.REPAIRING;
         env.metrics().repairs.increment();
         Deadline until = repairDeadline;
         if (until != null) {
             // The previous repair did not help, so back off first.
-            recoverLater(failed, until, null);
+            recoverLater(failed, until, cause);
             return;
         }
         Duration timeout = env.settings().repairGiveUp();
         Deadline first = env.deadline(timeout);
         repairDeadline = first;
-        repairBackoffNanos = REPAIR_BACKOFF_NANOS_MIN;
+        repairFailures = 0;
         loop.schedule(timeout.toNanos(), () -> {
             if (repairDeadline == first) {
                 giveUp("nothing could be stored for %s".formatted(Durations.format(timeout)), null);
@@ -746,7 +584,7 @@ final class SegmentChain implements OwnerLease.Listener {
             } else if (failure instanceof LedgerException.NoSuchLedger) {
                 onDeleted(failed, () -> onRecovered(failed, failed.lastEntry()));
             } else {
-                recoverLater(failed, until, failure);
+                recoverLater(failed, until, Objects.requireNonNull(failure));
             }
         });
     }
@@ -772,14 +610,13 @@ final class SegmentChain implements OwnerLease.Listener {
         });
     }
 
-    private void recoverLater(SegmentWriter failed, Deadline until, @Nullable Throwable failure) {
+    private void recoverLater(SegmentWriter failed, Deadline until, Throwable failure) {
         if (until.expired(loop.clock())) {
             LedgerId ledger = failed.ledger().ledger();
             giveUp("ledger %s failed and could not be recovered".formatted(ledger), failure);
             return;
         }
-        loop.schedule(repairBackoffNanos, () -> recover(failed, until));
-        repairBackoffNanos = Math.min(REPAIR_BACKOFF_NANOS_MAX, repairBackoffNanos * 2);
+        loop.schedule(REPAIR_BACKOFF.delay(++repairFailures, failure).toNanos(), () -> recover(failed, until));
     }
 
     private void onRecovered(SegmentWriter failed, long lastEntry) {
@@ -791,7 +628,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         batchesToResend = rest;
         afterEndMarker = null;
-        if (metadataBusy) {
+        if (roller.isBusy()) {
             awaitingReplacement = failed;
         } else {
             replace(failed);
@@ -802,7 +639,7 @@ final class SegmentChain implements OwnerLease.Listener {
         if (endIfNameLost()) {
             return;
         }
-        Successor listed = successor;
+        Successor listed = roller.successor();
         if (listed != null) {
             switchThenUpdateMetadata(listed, failed);
         } else {
@@ -814,7 +651,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     private void closeIfIdle() {
         SegmentWriter last = current;
-        if (!closing || metadataBusy) {
+        if (!closing || roller.isBusy()) {
             return;
         }
         if (last == null && state == State.EMPTY) {
@@ -1013,13 +850,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         state = State.ENDED;
         stop();
-        completeAll(unrecordedRolls);
-        if (successor != null) {
-            successor.ledger().abandon();
-        }
-        for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
-            rolled.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
-        }
+        roller.stop(failureFactory);
         List<PendingBatch> inFlight = new ArrayList<>(batchesToResend);
         batchesToResend = List.of();
         if (current != null) {
@@ -1040,9 +871,6 @@ final class SegmentChain implements OwnerLease.Listener {
         ledgers.stop();
         watch.close();
         env.lease().end();
-        if (rollTimer != null) {
-            rollTimer.cancel();
-        }
         if (closeTimer != null) {
             closeTimer.cancel();
         }

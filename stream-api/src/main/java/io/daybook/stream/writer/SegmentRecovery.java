@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: confined to the stream's loop.
  */
-final class SegmentRecovery {
+public final class SegmentRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentRecovery.class);
     private static final Duration LOST_PRODUCERS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration STEP_BACK_TIMEOUT = Duration.ofSeconds(10);
@@ -56,7 +56,7 @@ final class SegmentRecovery {
     private final Deadline lostProducersDeadline;
 
     /** @param store gives access to the copies of closed segments; null to read only ledgers */
-    SegmentRecovery(
+    public SegmentRecovery(
             @Nullable StreamMetadataStore store,
             LedgerClient ledgers,
             OpenOptions options,
@@ -83,7 +83,7 @@ final class SegmentRecovery {
             SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
 
     /** The state that the next batch continues from. */
-    record Tail(TailState state, ProducerTable producers) {}
+    public record Tail(TailState state, ProducerTable producers) {}
 
     /**
      * The result of recovering the segments that have not ended.
@@ -137,7 +137,7 @@ final class SegmentRecovery {
     }
 
     /** Finds the state after the last closed or lost segment, or the initial state if there is none. */
-    Promise<Tail> tailOfEnded() {
+    public Promise<Tail> tailOfEnded() {
         SegmentInfo last = metadata.lastEnded();
         if (last != null && last.state() == SegmentInfo.State.LOST) {
             // The segment with the producer snapshot may have been on the lost bookies too. Retry only for a limited
@@ -169,7 +169,7 @@ final class SegmentRecovery {
      * Finds the state after a closed or lost segment. After a lost segment, the producers are taken from the newest
      * closed segment before it, or else from the start of the oldest lost segment.
      */
-    Promise<Tail> tailAfter(SegmentInfo segment) {
+    public Promise<Tail> tailAfter(SegmentInfo segment) {
         if (segment.state() == SegmentInfo.State.CLOSED) {
             return segment.lastEntry() < 0
                     ? loop.completed(recordedTail(new ProducerTable(clock)))

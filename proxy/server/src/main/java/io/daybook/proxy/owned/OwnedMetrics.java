@@ -4,24 +4,15 @@ import io.daybook.base.metrics.Counter;
 import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
-import io.daybook.stream.ReadRecord;
-import io.daybook.stream.Records;
-import io.daybook.stream.StoredBatch;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of the owned streams and followers on one loop. Confined to that loop. */
+/** The metrics of the owned streams on one loop. Confined to that loop. */
 final class OwnedMetrics {
-    private final Counter delivered;
     private final Timer handOvers;
     private final Counter failedHandOvers;
 
     /** The number of streams that this proxy owns or is acquiring. */
     final Gauge owned;
-
-    /** The number of open {@link SharedTail}s. */
-    final Gauge tails;
-
-    final Gauge followers;
 
     // The numbers of rejected requests, by the limit that rejected them.
     final Counter overStreamRate;
@@ -29,12 +20,9 @@ final class OwnedMetrics {
     final Counter overTotalRate;
 
     OwnedMetrics(Metrics metrics) {
-        this.delivered = metrics.counter("daybook.proxy.delivered.bytes");
         this.owned = metrics.gauge("daybook.proxy.streams.owned");
         this.handOvers = metrics.timer("daybook.proxy.handover.seconds");
         this.failedHandOvers = metrics.counter("daybook.proxy.handover.failures");
-        this.tails = metrics.gauge("daybook.proxy.tails.shared");
-        this.followers = metrics.gauge("daybook.proxy.followers");
         this.overStreamRate = refused(metrics, "stream-rate");
         this.overCallerRate = refused(metrics, "caller-rate");
         this.overTotalRate = refused(metrics, "total-rate");
@@ -56,17 +44,5 @@ final class OwnedMetrics {
         } else {
             handOvers.record(nanos);
         }
-    }
-
-    /** Counts records that are delivered to a client. */
-    void delivered(Records records) {
-        long bytes = 0;
-        for (ReadRecord record : records) {
-            bytes += record.content().contentBytes();
-        }
-        for (StoredBatch batch : records.batches()) {
-            bytes += batch.bytes().length;
-        }
-        delivered.add(bytes);
     }
 }

@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.follow.SharedTails;
 import io.daybook.stream.Records;
 import io.daybook.stream.StreamId;
 

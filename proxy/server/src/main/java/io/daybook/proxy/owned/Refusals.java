@@ -20,11 +20,6 @@ public final class Refusals {
                 "the stream is owned by the proxy at %s; send the request there".formatted(proxy));
     }
 
-    /** Returns the failure of a read or commit at a proxy that is cut off from the bookies. */
-    public static StreamException cutOff(Outcome outcome) {
-        return new StreamException.Unavailable(outcome, "this proxy cannot reach the bookies; use another proxy", null);
-    }
-
     /** Returns the failure of a proxy that is draining or shutting down. */
     static StreamException draining() {
         return new StreamException.Unavailable(

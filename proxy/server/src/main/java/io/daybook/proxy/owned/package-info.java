@@ -1,5 +1,5 @@
 /**
- * Stream ownership and shared readers of a proxy, independent of any protocol.
+ * The ownership of streams by a proxy, independent of any protocol.
  *
  * <ul>
  *   <li>{@link io.daybook.proxy.owned.OwnedStreams} passes each request to the {@code StreamShard} of its stream's
@@ -8,7 +8,6 @@
  *       {@code Placement} decides which proxy should own a stream.
  *   <li>{@link io.daybook.proxy.owned.StreamTransfers} hands streams to other proxies, for a drain or the
  *       {@code Balancer}.
- *   <li>{@link io.daybook.proxy.owned.SharedTails} lets the followers of a stream share one reader.
  * </ul>
  *
  * <p>The package also runs in the simulator, so it uses only the clock and timers of its loops.

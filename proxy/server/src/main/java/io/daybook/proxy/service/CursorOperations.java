@@ -2,9 +2,9 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
+import io.daybook.proxy.follow.TailWait;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
-import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;

@@ -1,6 +1,6 @@
 package io.daybook.proxy.service;
 
-import io.daybook.proxy.owned.SharedTails;
+import io.daybook.proxy.follow.SharedTails;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;

@@ -1,8 +1,8 @@
 package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Promise;
+import io.daybook.proxy.follow.SharedTails;
 import io.daybook.proxy.owned.ProxyComponents;
-import io.daybook.proxy.owned.Refusals;
 import io.daybook.proxy.owned.StreamTransfers;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.Collections;
@@ -37,14 +37,14 @@ final class ReadGate {
 
     private <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> request, Outcome ifInterrupted) {
         if (transfers.isCutOff()) {
-            return CompletableFuture.failedFuture(Refusals.cutOff(Outcome.NOT_APPLIED));
+            return CompletableFuture.failedFuture(SharedTails.cutOffFailure(Outcome.NOT_APPLIED));
         }
         CompletableFuture<T> result = request.get().copy();
         inFlight.put(result, ifInterrupted);
         result.whenComplete((value, failure) -> inFlight.remove(result));
         if (transfers.isCutOff()) {
             // onDrainChange() may have missed this request.
-            result.completeExceptionally(Refusals.cutOff(ifInterrupted));
+            result.completeExceptionally(SharedTails.cutOffFailure(ifInterrupted));
         }
         return result;
     }
@@ -54,7 +54,8 @@ final class ReadGate {
         if (transfers.isCutOff()) {
             Map<CompletableFuture<?>, Outcome> interrupted = new LinkedHashMap<>();
             inFlight.forEach(interrupted::put);
-            interrupted.forEach((request, outcome) -> request.completeExceptionally(Refusals.cutOff(outcome)));
+            interrupted.forEach(
+                    (request, outcome) -> request.completeExceptionally(SharedTails.cutOffFailure(outcome)));
         }
         return serving.loop().completed(null);
     }

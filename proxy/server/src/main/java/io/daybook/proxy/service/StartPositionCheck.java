@@ -3,7 +3,7 @@ package io.daybook.proxy.service;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.MetadataCache.View;
 import io.daybook.proxy.ends.EndOffsets;
-import io.daybook.proxy.owned.TailWait;
+import io.daybook.proxy.follow.TailWait;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;

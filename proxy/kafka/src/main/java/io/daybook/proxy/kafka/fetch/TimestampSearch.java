@@ -1,8 +1,8 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Deadline;
+import io.daybook.proxy.follow.SearchReader;
 import io.daybook.proxy.owned.ProxyComponents;
-import io.daybook.proxy.owned.SearchReader;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;

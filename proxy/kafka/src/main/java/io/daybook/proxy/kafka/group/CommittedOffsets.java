@@ -1,7 +1,7 @@
 package io.daybook.proxy.kafka.group;
 
+import io.daybook.proxy.grouplog.GroupRecord;
 import io.daybook.proxy.kafka.api.Topic;
-import io.daybook.proxy.kafka.grouplog.GroupRecord;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.daybook.proxy.kafka.group;
 
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.KafkaRequest;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;

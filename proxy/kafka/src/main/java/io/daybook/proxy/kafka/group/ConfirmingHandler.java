@@ -1,8 +1,8 @@
 package io.daybook.proxy.kafka.group;
 
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;

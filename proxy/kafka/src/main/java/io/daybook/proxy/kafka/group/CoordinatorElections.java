@@ -2,10 +2,10 @@ package io.daybook.proxy.kafka.group;
 
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
+import io.daybook.proxy.grouplog.GroupLog;
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
-import io.daybook.proxy.kafka.grouplog.GroupLog;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.service.CursorOperations;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.daybook.proxy.kafka.group;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.KafkaRequest;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.service.Caller;
 import io.daybook.stream.StreamException;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.daybook.proxy.kafka.group;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.TopicCatalog;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.StreamService;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.daybook.proxy.kafka.group;
 
-import io.daybook.proxy.kafka.grouplog.GroupLog;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
-import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import io.daybook.proxy.grouplog.GroupLog;
+import io.daybook.proxy.grouplog.GroupLogs;
+import io.daybook.proxy.grouplog.GroupRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

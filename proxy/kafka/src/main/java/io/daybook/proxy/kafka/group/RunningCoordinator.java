@@ -2,8 +2,8 @@ package io.daybook.proxy.kafka.group;
 
 import com.yammer.metrics.core.MetricsRegistry;
 import io.daybook.base.metrics.Timer;
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.TopicCatalog;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;

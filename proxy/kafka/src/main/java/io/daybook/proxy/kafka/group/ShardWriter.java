@@ -1,6 +1,6 @@
 package io.daybook.proxy.kafka.group;
 
-import io.daybook.proxy.kafka.grouplog.GroupLog;
+import io.daybook.proxy.grouplog.GroupLog;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

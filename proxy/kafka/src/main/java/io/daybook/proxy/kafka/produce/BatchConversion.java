@@ -9,6 +9,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.HeaderSource;
 import io.daybook.stream.record.KafkaBody;
+import io.daybook.stream.record.KafkaRecordParser;
 import io.daybook.stream.record.RecordEncoder;
 import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.RecordParts;
@@ -55,14 +56,8 @@ final class BatchConversion {
     // The memory that is left for parts. Once it is negative, parts are only measured.
     private long freeBytes;
     private ByteBuffer input;
-    // Views of the input, which are moved from record to record.
-    private ByteBuffer keyView;
-    private ByteBuffer valueView;
-    private ByteBuffer headerNameView;
-    private ByteBuffer headerValueView;
-    // The headers of the current record: their position in the input, their number, and the size of their content.
-    private int headersIndex;
-    private int headerCount;
+    private KafkaRecordParser record;
+    // The size of the names and values of the current record's headers.
     private int headerBytes;
 
     /** The result of a conversion. */
@@ -80,10 +75,7 @@ final class BatchConversion {
         this.source = source;
         this.rules = rules;
         this.input = source.fill(VARINT_BYTES_MAX);
-        this.keyView = input.duplicate();
-        this.valueView = input.duplicate();
-        this.headerNameView = input.duplicate();
-        this.headerValueView = input.duplicate();
+        this.record = new KafkaRecordParser(input);
     }
 
     /**
@@ -228,9 +220,11 @@ final class BatchConversion {
     }
 
     /** Reads and returns the length of the next record, and makes the input contain the rest of that record. */
+    @SuppressWarnings("ReferenceEquality") // the source may replace its buffer
     private int loadRecord() {
         int length = ByteUtils.readVarint(source.fill(VARINT_BYTES_MAX));
         int loaded = Math.min(length, rules.config().batchSizeMax().intBytes());
+        ByteBuffer before = input;
         input = source.fill(loaded);
         if (input.remaining() < loaded) {
             throw new BufferUnderflowException();
@@ -238,12 +232,8 @@ final class BatchConversion {
         if (loaded < length) {
             throw rules.recordTooLarge(length);
         }
-        // The source replaces its buffer only with a larger one.
-        if (input.capacity() != keyView.capacity()) {
-            keyView = input.duplicate();
-            valueView = input.duplicate();
-            headerNameView = input.duplicate();
-            headerValueView = input.duplicate();
+        if (input != before) {
+            record = new KafkaRecordParser(input);
         }
         return length;
     }
@@ -252,22 +242,14 @@ final class BatchConversion {
         int limit = input.limit();
         // The fields of a malformed record must not extend over the rest of a large batch.
         input.limit(input.position() + length);
-        // Skip the record's attributes, which Kafka does not use.
-        input.get();
-        long timestamp = batch.baseTimestamp() + ByteUtils.readVarlong(input);
-        int offsetDelta = ByteUtils.readVarint(input);
-        ByteBuffer key = readField(keyView);
-        ByteBuffer value = readField(valueView);
-        headerCount = readLength();
-        if (headerCount < 0) {
-            throw new InvalidRecordException("a record has a negative number of headers");
-        }
-        headersIndex = input.position();
-        long eventTime = eventTime(timestamp);
+        record.readFields();
+        ByteBuffer key = record.key();
+        ByteBuffer value = record.value();
+        long eventTime = eventTime(batch.baseTimestamp() + record.timestampDelta());
         eventTimeMax = Math.max(eventTimeMax, eventTime);
         allHaveEventTimes &= eventTime != LogRecord.NO_EVENT_TIME;
         encoder.add(eventTime, key, headers, value);
-        if (input.hasRemaining() || offsetDelta != index) {
+        if (input.hasRemaining() || record.offsetDelta() != index) {
             throw new InvalidRecordException("record %d of the batch has a wrong length or offset".formatted(index));
         }
         input.limit(limit);
@@ -275,7 +257,7 @@ final class BatchConversion {
             keyless.add(index);
         }
         int contentBytes = headerBytes + (key == null ? 0 : key.remaining()) + (value == null ? 0 : value.remaining());
-        rules.checkRecord(batch.sizeInBytes(), contentBytes, headerCount);
+        rules.checkRecord(batch.sizeInBytes(), contentBytes, record.headerCount());
     }
 
     private long eventTime(long timestamp) {
@@ -288,42 +270,17 @@ final class BatchConversion {
         return timestamp;
     }
 
-    /** Moves {@code view} to the next field and returns it, or returns null if the field is null. */
-    private @Nullable ByteBuffer readField(ByteBuffer view) {
-        int length = readLength();
-        if (length < 0) {
-            return null;
-        }
-        int start = input.position();
-        input.position(start + length);
-        return view.limit(start + length).position(start);
-    }
-
-    /** Reads the headers of the current record from their start, and leaves the input after them. */
     private void readHeaders(HeaderSource.Visitor visitor) {
-        input.position(headersIndex);
         headerBytes = 0;
-        for (int i = 0; i < headerCount; i++) {
-            ByteBuffer name = readField(headerNameView);
-            ByteBuffer value = readField(headerValueView);
-            if (name == null) {
-                throw new InvalidRecordException("a record has a header without a name");
-            }
-            if (value == null && !rules.config().eventTimes()) {
-                throw new InvalidRecordException(
-                        "a LogAppendTime topic cannot store a null header value; send an empty value");
-            }
-            headerBytes += name.remaining() + (value == null ? 0 : value.remaining());
-            visitor.visit(name, value);
+        if (record.headerCount() > 0) {
+            record.forEach((name, value) -> {
+                if (value == null && !rules.config().eventTimes()) {
+                    throw new InvalidRecordException(
+                            "a LogAppendTime topic cannot store a null header value; send an empty value");
+                }
+                headerBytes += name.remaining() + (value == null ? 0 : value.remaining());
+                visitor.visit(name, value);
+            });
         }
-    }
-
-    /** Reads a length that fits into the rest of the input. A negative length stands for null. */
-    private int readLength() {
-        int length = ByteUtils.readVarint(input);
-        if (length > input.remaining()) {
-            throw new BufferUnderflowException();
-        }
-        return length;
     }
 }

@@ -2,8 +2,8 @@ package io.daybook.proxy.kafka.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.KafkaProxies;
-import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import java.io.IOException;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;

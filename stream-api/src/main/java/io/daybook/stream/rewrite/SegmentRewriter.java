@@ -1,4 +1,4 @@
-package io.daybook.stream.writer;
+package io.daybook.stream.rewrite;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -23,6 +23,9 @@ import io.daybook.stream.record.TailState;
 import io.daybook.stream.record.proto.ReplacementLabel;
 import io.daybook.stream.source.SegmentSource;
 import io.daybook.stream.source.SegmentSources;
+import io.daybook.stream.writer.ProducerTable;
+import io.daybook.stream.writer.SegmentLedgers;
+import io.daybook.stream.writer.SegmentRecovery;
 import io.daybook.stream.writer.SegmentRecovery.Tail;
 import java.time.Duration;
 import java.util.function.Function;

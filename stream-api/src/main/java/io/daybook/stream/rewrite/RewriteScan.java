@@ -1,4 +1,4 @@
-package io.daybook.stream.writer;
+package io.daybook.stream.rewrite;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;

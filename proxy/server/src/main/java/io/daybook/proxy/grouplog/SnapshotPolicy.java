@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.grouplog;
+package io.daybook.proxy.grouplog;
 
 /**
  * When and how the owner of a group stream writes a snapshot.

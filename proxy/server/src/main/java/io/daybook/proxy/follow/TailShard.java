@@ -1,8 +1,12 @@
-package io.daybook.proxy.owned;
+package io.daybook.proxy.follow;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.Counter;
+import io.daybook.base.metrics.Gauge;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.proxy.memory.StreamMemory;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -23,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailShard {
     private final Loop loop;
-    private final OwnedMetrics metrics;
+    private final Counter deliveredBytes;
+    private final Gauge tailCount;
+    private final Gauge followerCount;
     private final Budget budget;
     private final TreeMap<String, FollowedStream> streams = new TreeMap<>();
     private final Set<Follower> followers = new LinkedHashSet<>();
@@ -42,9 +48,11 @@ final class TailShard {
      */
     record Budget(StreamMemory streams, long bytesMax, AtomicLong usedBytes, int shards, Runnable onExceeded) {}
 
-    TailShard(Loop loop, OwnedMetrics metrics, Budget budget) {
+    TailShard(Loop loop, Metrics metrics, Budget budget) {
         this.loop = loop;
-        this.metrics = metrics;
+        this.deliveredBytes = metrics.counter("daybook.proxy.delivered.bytes");
+        this.tailCount = metrics.gauge("daybook.proxy.tails.shared");
+        this.followerCount = metrics.gauge("daybook.proxy.followers");
         this.budget = budget;
     }
 
@@ -84,7 +92,7 @@ final class TailShard {
         @Override
         public void ended() {
             tail = null;
-            metrics.tails.add(-1);
+            tailCount.add(-1);
         }
     }
 
@@ -104,7 +112,8 @@ final class TailShard {
         loop.run(() -> {
             cutOff = next;
             if (next) {
-                List.copyOf(followers).forEach(follower -> follower.close(Refusals.cutOff(Outcome.NOT_APPLIED)));
+                List.copyOf(followers)
+                        .forEach(follower -> follower.close(SharedTails.cutOffFailure(Outcome.NOT_APPLIED)));
             }
         });
     }
@@ -118,7 +127,7 @@ final class TailShard {
         if (closed) {
             follower.close(stopping());
         } else if (cutOff) {
-            follower.close(Refusals.cutOff(Outcome.NOT_APPLIED));
+            follower.close(SharedTails.cutOffFailure(Outcome.NOT_APPLIED));
         } else {
             followers.add(follower);
         }
@@ -130,7 +139,12 @@ final class TailShard {
 
     /** Counts records that a client receives. */
     void delivered(Records records) {
-        loop.run(() -> metrics.delivered(records));
+        loop.run(() -> {
+            for (ReadRecord record : records) {
+                deliveredBytes.add(record.content().contentBytes());
+            }
+            records.batches().forEach(batch -> deliveredBytes.add(batch.bytes().length));
+        });
     }
 
     /**
@@ -155,12 +169,12 @@ final class TailShard {
             streams.put(key, followed);
         }
         followed.followers++;
-        metrics.followers.add(1);
+        followerCount.add(1);
         return followed;
     }
 
     void leave(FollowedStream followed) {
-        metrics.followers.add(-1);
+        followerCount.add(-1);
         if (followed.charged) {
             budget.streams()
                     .releaseFollowed(
@@ -171,7 +185,7 @@ final class TailShard {
             SharedTail tail = followed.tail;
             if (tail != null) {
                 tail.close();
-                metrics.tails.add(-1);
+                tailCount.add(-1);
             }
         }
     }
@@ -183,7 +197,7 @@ final class TailShard {
             return existing;
         }
         SharedTail created = new SharedTail(stream, stored, loop, this::onSizeChange, followed);
-        metrics.tails.add(1);
+        tailCount.add(1);
         followed.tail = created;
         return created;
     }

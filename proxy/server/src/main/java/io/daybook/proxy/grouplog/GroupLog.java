@@ -1,10 +1,10 @@
-package io.daybook.proxy.kafka.grouplog;
+package io.daybook.proxy.grouplog;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.proxy.kafka.grouplog.GroupLogFormat.Kind;
+import io.daybook.proxy.grouplog.GroupLogFormat.Kind;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;

@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.grouplog;
+package io.daybook.proxy.grouplog;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;

@@ -1,4 +1,4 @@
-package io.daybook.proxy.owned;
+package io.daybook.proxy.follow;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;

@@ -1,4 +1,4 @@
-package io.daybook.proxy.owned;
+package io.daybook.proxy.follow;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
@@ -13,6 +13,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
@@ -89,7 +90,7 @@ public final class SharedTails implements AutoCloseable {
                 loops.all().size(),
                 this::shrinkAll);
         this.shards = loops.all().stream()
-                .map(loop -> new TailShard(loop, new OwnedMetrics(namespace.metrics()), budget))
+                .map(loop -> new TailShard(loop, namespace.metrics(), budget))
                 .toList();
     }
 
@@ -198,7 +199,7 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /** Counts records of {@code stream} that a client receives. */
-    void delivered(StreamId stream, Records records) {
+    public void delivered(StreamId stream, Records records) {
         shard(stream).delivered(records);
     }
 
@@ -210,5 +211,10 @@ public final class SharedTails implements AutoCloseable {
     /** Returns the current state of the stream of a follower from {@link #open} or {@link #follow}. */
     public static Progress progress(StreamReader follower) {
         return ((Follower) follower).progress();
+    }
+
+    /** Returns the failure of a read or commit at a proxy that is cut off from the bookies. */
+    public static StreamException cutOffFailure(StreamException.Outcome outcome) {
+        return new StreamException.Unavailable(outcome, "this proxy cannot reach the bookies; use another proxy", null);
     }
 }

@@ -1,4 +1,4 @@
-package io.daybook.proxy.kafka.grouplog;
+package io.daybook.proxy.grouplog;
 
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
