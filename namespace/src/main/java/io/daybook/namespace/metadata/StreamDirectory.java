@@ -61,6 +61,7 @@ public final class StreamDirectory {
     private final Entropy entropy;
     private final Loop loop;
     private final SharedRequests<StreamName, @Nullable StreamId> lookups;
+    private final SharedRequests<StreamName, MetaStore.@Nullable Node> staleLookups;
 
     /** Creates the directory of a namespace without writers. */
     public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes streams, Entropy entropy, Loop loop) {
@@ -83,6 +84,8 @@ public final class StreamDirectory {
         this.entropy = entropy;
         this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
+        this.staleLookups = new SharedRequests<StreamName, MetaStore.@Nullable Node>(
+                name -> read("look up stream '%s'".formatted(name), () -> store.get(layout.name(name), loop)), loop);
         this.lookups = new SharedRequests<StreamName, @Nullable StreamId>(
                 name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
@@ -94,7 +97,8 @@ public final class StreamDirectory {
 
     /** Resolves a name without a quorum, so the stream may have lost it. A null result is linearizable. */
     public Promise<@Nullable StreamId> findStale(StreamName name) {
-        return read("look up stream '%s'".formatted(name), () -> store.get(layout.name(name), loop))
+        return staleLookups
+                .next(name)
                 .thenCompose(node -> node == null ? find(name) : loop.completed(parseNameNode(node, name.value())));
     }
 

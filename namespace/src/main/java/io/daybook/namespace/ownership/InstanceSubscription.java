@@ -49,6 +49,8 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     // The selected processes whose registration has ended and not returned. Any thread may read it.
     private final Cache<String, Boolean> ended =
             Caches.builder().maximumSize(ENDED_MAX).build();
+    // A process may have returned while this one was disconnected, so a new connection needs a refresh.
+    private volatile long refreshedConnection = -1;
     private @Nullable List<Registration> reported;
     private boolean waitsForMissing;
 
@@ -83,7 +85,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
 
     /** Returns whether a process is known to have ended. The thousands of streams of a failed proxy share that result. */
     boolean hasEnded(String id) {
-        return !refreshes.isClosed() && ended.getIfPresent(id) != null;
+        return !refreshes.isClosed() && refreshedConnection == store.connectionId() && ended.getIfPresent(id) != null;
     }
 
     /** Notes that a read has not found a process, which may have ended before this subscription began. */
@@ -100,6 +102,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
 
     private Promise<Void> refresh() {
         waitsForMissing = false;
+        long connection = store.connectionId();
         return store.children(layout.instances(), loop)
                 .thenCompose(listed -> {
                     TreeSet<String> ids = new TreeSet<>(listed == null ? List.of() : listed);
@@ -112,12 +115,16 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
                     List<Registration> current = withReturning(
                             found.stream().filter(Objects::nonNull).toList());
                     if (!current.equals(reported) && !refreshes.isClosed()) {
-                        Objects.requireNonNullElse(reported, current)
-                                .forEach(each -> ended.put(each.instanceId(), true));
-                        current.forEach(each -> ended.invalidate(each.instanceId()));
+                        List<String> ids =
+                                current.stream().map(Registration::instanceId).toList();
+                        Objects.requireNonNullElse(reported, current).stream()
+                                .filter(before -> !ids.contains(before.instanceId()))
+                                .forEach(before -> ended.put(before.instanceId(), true));
+                        ended.invalidateAll(ids);
                         reported = current;
                         listener.accept(current);
                     }
+                    refreshedConnection = connection;
                 });
     }
 

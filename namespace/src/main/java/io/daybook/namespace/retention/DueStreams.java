@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * The times at which streams need attention. The number of entries is limited, and far times are left out, because the
- * sweep over all streams finds those in time.
+ * The times at which streams need attention. The number of entries is limited, and far times are left out. The next
+ * sweep or change of such a stream finds it again.
  *
  * <p>Thread safety: confined to one loop.
  */

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.Versioned;
@@ -183,8 +184,6 @@ final class RewriteScheduler {
             queue.remove(id);
             runs.trigger();
             return (job.usesRewriteSlot() ? rewrites.unlessBusy(id, () -> run(id)) : run(id))
-                    // The events of a run's own changes may all have arrived while it was running.
-                    .thenRun(() -> due.add(id, Duration.ZERO))
                     .recover(Exception.class, failure -> onFailure(id, failure));
         }
 
@@ -198,7 +197,11 @@ final class RewriteScheduler {
                             .thenCompose(stream -> job.usesRewriteSlot() && rewrites.holdsSlot(stream)
                                     // The slot is from an attempt that has failed, or that a restore has brought back.
                                     ? rewrites.cancel(id)
-                                    : withPlan(id, stream, plan -> job.run(handle, plan, wanted))),
+                                    : withPlan(
+                                            id,
+                                            stream,
+                                            plan -> job.run(handle, plan, wanted)
+                                                    .thenRun(() -> due.add(id, Duration.ZERO)))),
                     loop);
         }
 
@@ -207,8 +210,9 @@ final class RewriteScheduler {
             if (failure instanceof StreamException.Deleted) {
                 forget(id);
             } else if (isOpen() && isAssigned(id)) {
-                // The janitor warns of unreadable streams in general.
-                LOG.atLevel(planned.contains(id) && failing.add(id) ? Level.WARN : Level.DEBUG)
+                // The janitor warns of unreadable streams and of outages in general.
+                boolean outage = failure instanceof MetaException || failure instanceof StreamException.Unavailable;
+                LOG.atLevel(!outage && planned.contains(id) && failing.add(id) ? Level.WARN : Level.DEBUG)
                         .log(
                                 "the job '{}' has failed for a stream, retrying later: {} stream={}",
                                 job.feature().label(),

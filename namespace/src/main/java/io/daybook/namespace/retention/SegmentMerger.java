@@ -10,6 +10,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
@@ -33,6 +34,9 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentMerger.class);
     private static final Duration POSTPONEMENT = Duration.ofHours(6);
     private static final int POSTPONED_LEDGERS_MAX = 100_000;
+
+    /** How long a permission lasts. It is short, because a server can be rolled back to a release without merging. */
+    private static final Duration PERMISSION_TIME = Duration.ofSeconds(2);
 
     private final NamespaceFeatures features;
     private final Rewrites rewrites;
@@ -89,8 +93,9 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
             return loop.completed(new Next(false, Duration.ofNanos(next.remainingNanos(loop.clock()))));
         }
         nextAttempts.put(stream.id(), Deadline.after(loop.clock(), interval));
-        return loop.completed(
-                new Next(rewrites.holdsSlot(stream) || !choose(stream).isEmpty(), interval));
+        boolean refused = !permitted && !nextPermissionCheck.expired(loop.clock());
+        return loop.completed(new Next(
+                rewrites.holdsSlot(stream) || (!refused && !choose(stream).isEmpty()), interval));
     }
 
     @Override
@@ -130,7 +135,8 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
                 ? loop.completed(null)
                 : features.lacking(StreamFeature.MERGE).thenAccept(lacking -> {
                     permitted = lacking.servers().isEmpty();
-                    nextPermissionCheck = Deadline.after(loop.clock(), interval.dividedBy(2));
+                    nextPermissionCheck =
+                            Deadline.after(loop.clock(), permitted ? PERMISSION_TIME : interval.dividedBy(2));
                 });
         return checked.thenCompose(
                 done -> permitted ? features.ownerPermits(StreamFeature.MERGE, stream) : loop.completed(false));
@@ -151,6 +157,7 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
                                 stream.id());
                     } else if (failure != null
                             && !(failure instanceof ObjectStoreException
+                                    || failure instanceof StreamException.Unavailable
                                     || failure instanceof LedgerException.NotEnoughBookies)) {
                         run.forEach(segment -> postponed.put(segment.ledger(), true));
                     }

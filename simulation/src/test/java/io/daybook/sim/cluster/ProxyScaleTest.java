@@ -25,8 +25,10 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,40 @@ class ProxyScaleTest {
         return cluster.proxies().stream()
                 .mapToLong(proxy -> proxy.node().metaStore().requests())
                 .sum();
+    }
+
+    @Test
+    void streamsThatHaveResumedYieldToThoseThatStillWait() {
+        start();
+        ClusterProxy survivor = cluster.proxies().get(0);
+        survivor.node().kill();
+        world.runFor(Duration.ofSeconds(30));
+        write("s", 150);
+        cluster.proxies().get(1).evict();
+        cluster.proxies().get(1).node().kill();
+        survivor.node().restart();
+        world.runFor(Duration.ofSeconds(1));
+        world.network().latency(survivor.node().name(), SimWorld.METADATA, Duration.ofMillis(20));
+        List<CompletableFuture<?>> first = new ArrayList<>();
+        List<CompletableFuture<Boolean>> secondCameLast = new ArrayList<>();
+
+        for (int i = 0; i < 150; i++) {
+            String name = "s" + i;
+            CompletableFuture<?> resumed = append(survivor, name);
+            first.add(resumed);
+            secondCameLast.add(resumed.thenCompose(done -> append(survivor, name))
+                    .thenApply(done -> first.stream().allMatch(CompletableFuture::isDone)));
+        }
+
+        world.await(CompletableFuture.allOf(secondCameLast.toArray(CompletableFuture[]::new)));
+        // Without the hold, the second appends of the first streams would overtake the other takeovers.
+        assertThat(secondCameLast.subList(0, 16)).allMatch(CompletableFuture::join);
+    }
+
+    private static CompletableFuture<?> append(ClusterProxy proxy, String stream) {
+        return Objects.requireNonNull(proxy.service())
+                .writes()
+                .append(CALLER, StreamRef.named(stream), List.of(LogRecord.of("r")), AppendOptions.DEFAULT);
     }
 
     @Test

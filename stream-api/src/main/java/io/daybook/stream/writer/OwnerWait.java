@@ -53,7 +53,7 @@ final class OwnerWait {
     private final Deadline yieldUntil;
     private Deadline nextReleaseRequest;
     private @Nullable Deadline withdrawalUntil;
-    private boolean stopped;
+    private Promise<StreamMetadata> pending;
 
     /** @param name the name that the stream must have, or null */
     OwnerWait(
@@ -73,6 +73,7 @@ final class OwnerWait {
         this.role = role;
         this.name = name;
         this.loop = loop;
+        this.pending = loop.promise();
         this.waitUntil = Deadline.after(loop.clock(), options.waitMax());
         this.yieldUntil = Deadline.after(loop.clock(), YIELD_TIMEOUT);
         this.nextReleaseRequest = Deadline.after(loop.clock(), Duration.ZERO);
@@ -83,20 +84,29 @@ final class OwnerWait {
      * refusal or a wait is always based on a linearizable read.
      */
     Promise<StreamMetadata> first() {
-        return store.readStale(readDeadline())
-                .thenCompose(found -> found != null && isFree(found) ? loop.completed(found) : next());
+        Promise<StreamMetadata> claimable = pending;
+        store.readStale(readDeadline())
+                .onComplete(
+                        found -> {
+                            if (found != null && isFree(found)) {
+                                claimable.complete(found);
+                            } else {
+                                poll(claimable);
+                            }
+                        },
+                        claimable::completeExceptionally);
+        return claimable;
     }
 
     /** Completes with current metadata on which a claim can be based. Fails with Owned, or with a {@link #refusal}. */
     Promise<StreamMetadata> next() {
-        Promise<StreamMetadata> claimable = loop.promise();
-        poll(claimable);
-        return claimable;
+        pending = loop.promise();
+        return poll(pending);
     }
 
-    /** Ends the polling. A pending promise then never completes. */
-    void stop() {
-        stopped = true;
+    /** Ends the polling, and fails its promise. */
+    void stop(StreamException failure) {
+        pending.completeExceptionally(failure);
     }
 
     /** Returns the reason why this writer must not claim the stream, whichever owner it has. */
@@ -140,9 +150,9 @@ final class OwnerWait {
     }
 
     /** A standby polls for days, so each round is a new chain of promises. */
-    private void poll(Promise<StreamMetadata> claimable) {
-        if (stopped) {
-            return;
+    private Promise<StreamMetadata> poll(Promise<StreamMetadata> claimable) {
+        if (claimable.isDone()) {
+            return claimable;
         }
         store.read(readDeadline())
                 .thenCompose(metadata -> isTaken(metadata).thenAccept(taken -> {
@@ -153,6 +163,7 @@ final class OwnerWait {
                     }
                 }))
                 .onComplete(done -> {}, claimable::completeExceptionally);
+        return claimable;
     }
 
     /** Completes with true if the writer has to wait for the owner, and fails if it must not wait. */

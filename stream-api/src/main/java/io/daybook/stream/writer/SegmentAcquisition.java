@@ -305,10 +305,11 @@ final class SegmentAcquisition {
      * {@link #giveUp}, because the first release can overtake a claim that is in flight.
      */
     private void fail(Throwable failure) {
-        owners.stop();
+        StreamException reported =
+                failure instanceof StreamException known ? known : unavailable(": " + failure.getMessage(), failure);
         release();
-        acquired.completeExceptionally(
-                failure instanceof StreamException known ? known : unavailable(": " + failure.getMessage(), failure));
+        acquired.completeExceptionally(reported);
+        owners.stop(reported);
     }
 
     private void release() {

@@ -85,4 +85,10 @@ final class OwnedStream {
     boolean isOffered() {
         return state == State.OFFERING || state == State.HANDING_OVER;
     }
+
+    void sendHeldResponses() {
+        while (!heldResponses.isEmpty()) {
+            heldResponses.remove().run();
+        }
+    }
 }

@@ -323,6 +323,9 @@ final class OwnershipTable {
     }
 
     private void stopServing(OwnedStream stream) {
+        if (!stream.heldResponses.isEmpty()) {
+            loop.execute(stream::sendHeldResponses);
+        }
         if (byId.remove(stream.id, stream)) {
             ownedIds.remove(stream.name, stream.id);
         }

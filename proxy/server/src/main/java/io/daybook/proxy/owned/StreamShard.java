@@ -33,7 +33,7 @@ final class StreamShard {
     /** For how long after its acquisition a stream yields to others, and how long each of its responses is then held. */
     private static final long YIELD_PERIOD_NANOS = 15_000_000_000L;
 
-    private static final long HOLD_NANOS = 1_000_000_000;
+    private static final long HOLD_NANOS = 900_000_000;
 
     private final OwnershipTable table;
     private final Quotas quotas;
@@ -123,7 +123,7 @@ final class StreamShard {
         }
         OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
         if (owned.writer != null) {
-            serve(request, owned, owned.writer, yieldsToBacklog(owned));
+            serve(request, owned, owned.writer, request.bytes() > 0 && yieldsToBacklog(owned, owned.writer));
         } else if (owned.waiters.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
             request.response()
                     .completeExceptionally(budget.reject(request.target().name()));
@@ -156,26 +156,23 @@ final class StreamShard {
 
     /**
      * After a proxy has failed, the clients of the first streams to be recovered would use up the processors, while the
-     * other streams still wait. So their later responses are held briefly, until the backlog has gone.
+     * other streams still wait. So the responses to their later appends are held briefly, until the backlog has gone.
      */
-    private boolean yieldsToBacklog(OwnedStream owned) {
-        return table.hasBacklog() && loop.clock().nanos() - owned.acquiredNanos < YIELD_PERIOD_NANOS;
+    private boolean yieldsToBacklog(OwnedStream owned, StreamWriter writer) {
+        // A stream in its first epoch is new, and has not been taken over.
+        return table.hasBacklog()
+                && writer.epoch() > 1
+                && loop.clock().nanos() - owned.acquiredNanos < YIELD_PERIOD_NANOS;
     }
 
     private void respond(OwnedStream owned, boolean hold, Runnable response) {
         if (hold && owned.heldResponses.isEmpty()) {
-            loop.schedule(HOLD_NANOS, () -> sendHeldResponses(owned));
+            loop.schedule(HOLD_NANOS, owned::sendHeldResponses);
         }
         if (hold || !owned.heldResponses.isEmpty()) {
             owned.heldResponses.add(response);
         } else {
             response.run();
-        }
-    }
-
-    private static void sendHeldResponses(OwnedStream owned) {
-        while (!owned.heldResponses.isEmpty()) {
-            owned.heldResponses.remove().run();
         }
     }
 
@@ -196,10 +193,13 @@ final class StreamShard {
             table.completedRequests++;
             owned.lastUsedNanos = loop.clock().nanos();
             if (failure == null) {
-                respond(owned, hold, () -> request.response().complete(result));
+                respond(
+                        owned,
+                        hold && owned.writer != null,
+                        () -> request.response().complete(result));
                 return;
             }
-            sendHeldResponses(owned);
+            owned.sendHeldResponses();
             if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
                 table.release(owned);
                 serve(request.withoutRetry());

@@ -1,5 +1,6 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.ConcurrencyLimit;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -58,13 +59,7 @@ final class WriterOpener {
      * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
      */
     Promise<StreamWriter> open(LogStream stream, Supplier<WriterClaim> claim, String deadProxy, Loop loop) {
-        Supplier<Promise<StreamWriter>> attempt = () -> {
-            unfinished.incrementAndGet();
-            return recoveries
-                    .newTicket(loop)
-                    .run(() -> stream.openWriter(WriterOptions.DEFAULT, claim.get()))
-                    .whenComplete((writer, failure) -> unfinished.decrementAndGet());
-        };
+        Supplier<Promise<StreamWriter>> attempt = () -> openWithPermit(stream, claim, loop);
         return attempt.get().recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
             if (owner.isEmpty()) {
@@ -80,7 +75,7 @@ final class WriterOpener {
         });
     }
 
-    /** Returns whether more streams are being opened than there are permits. */
+    /** Returns whether more streams are being opened than there are permits. Those that wait for a server do not count. */
     boolean hasBacklog() {
         return unfinished.get() > PARALLELISM;
     }
@@ -95,5 +90,15 @@ final class WriterOpener {
                                 other -> unreachable && other.owner().equals(dead) && !deadline.expired(loop.clock())
                                         ? openAfter(dead, stream, attempt, deadline, loop)
                                         : loop.failed(other)));
+    }
+
+    private Promise<StreamWriter> openWithPermit(LogStream stream, Supplier<WriterClaim> claim, Loop loop) {
+        unfinished.incrementAndGet();
+        return recoveries.newTicket(loop).run(() -> {
+            Promise<Void> counted = Async.delay(loop, PERMIT_HOLD_MAX);
+            counted.whenComplete((done, loopEnded) -> unfinished.decrementAndGet());
+            return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT, claim.get()))
+                    .whenComplete((writer, failure) -> counted.complete(null));
+        });
     }
 }
