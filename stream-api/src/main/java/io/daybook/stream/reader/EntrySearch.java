@@ -1,13 +1,12 @@
 package io.daybook.stream.reader;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.source.SegmentSource;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +25,6 @@ final class EntrySearch {
     private final Loop loop;
     private final long offset;
     private final long lastEntry;
-    private final Promise<Long> result;
 
     // An entry that starts at or before the offset.
     private long low;
@@ -42,31 +40,24 @@ final class EntrySearch {
         this.loop = loop;
         this.offset = offset;
         this.lastEntry = lastEntry;
-        this.result = loop.promise();
         this.lowOffset = startOffset;
         this.high = lastEntry + 1;
     }
 
     /** Starts the search at the entry {@code hint}, if that is within the ledger. Fails if a ledger read fails. */
     Promise<Long> start(long hint) {
-        Futures.whenDone(reader.search(state -> state.nextOffset() <= offset), loop, (indexed, failure) -> {
-            if (indexed == null) {
-                result.completeExceptionally(Objects.requireNonNull(failure));
-            } else if (indexed != SegmentSource.NO_INDEX) {
-                result.complete(Math.min(indexed, lastEntry));
-            } else if (hint > low && hint < high) {
-                probe(hint);
-            } else {
-                step();
-            }
-        });
-        return result;
+        return loop.<Long>adopt(reader.search(state -> state.nextOffset() <= offset))
+                .thenCompose(indexed -> {
+                    if (indexed != SegmentSource.NO_INDEX) {
+                        return loop.completed(Math.min(indexed, lastEntry));
+                    }
+                    return hint > low && hint < high ? probe(hint) : step();
+                });
     }
 
-    private void step() {
+    private Promise<Long> step() {
         if (high - low <= 1) {
-            result.complete(low);
-            return;
+            return loop.completed(low);
         }
         long guess = low + (high - low) / 2;
         if (highOffset < 0) {
@@ -76,44 +67,43 @@ final class EntrySearch {
             double fraction = (double) (offset - lowOffset) / (highOffset - lowOffset);
             guess = low + (long) (fraction * (high - low));
         }
-        probe(Math.max(low + 1, Math.min(high - 1, guess)));
+        return probe(Math.max(low + 1, Math.min(high - 1, guess)));
     }
 
     static boolean isUnreadable(@Nullable Throwable failure) {
         return failure instanceof LedgerException.DataLost || failure instanceof LedgerException.ReadFailed;
     }
 
-    private void probe(long entry) {
-        probes++;
-        Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
-            if (isUnreadable(failure) && reader.closed() && lastEntry - entry < TRAILING_ENTRIES) {
-                // Skip the unreadable trailing entry. If the offset is in or after it, the reader fails there later.
-                high = entry;
-                step();
-                return;
-            }
-            if (entries == null) {
-                result.completeExceptionally(failure == null ? new IllegalStateException() : failure);
-                return;
-            }
-            BatchHeader header;
+    static Promise<BatchHeader> readHeader(SegmentSource reader, long entry, Loop loop) {
+        return loop.<LedgerEntries>adopt(reader.readUnconfirmed(entry, entry)).thenApply(entries -> {
             try (entries) {
-                header = RecordFormat.readHeader(entries.entries().get(0).payload());
-            } catch (RuntimeException invalid) {
-                result.completeExceptionally(invalid);
-                return;
-            }
-            if (!header.control() && header.baseOffset() <= offset && offset < header.endOffset()) {
-                result.complete(entry);
-            } else if (header.baseOffset() <= offset) {
-                low = entry;
-                lowOffset = header.baseOffset();
-                step();
-            } else {
-                high = entry;
-                highOffset = header.baseOffset();
-                step();
+                return RecordFormat.readHeader(entries.entries().get(0).payload());
             }
         });
+    }
+
+    private Promise<Long> probe(long entry) {
+        probes++;
+        return readHeader(reader, entry, loop)
+                .thenAccept(header -> {
+                    if (header.baseOffset() > offset) {
+                        high = entry;
+                        highOffset = header.baseOffset();
+                    } else {
+                        low = entry;
+                        lowOffset = header.baseOffset();
+                        high = !header.control() && offset < header.endOffset() ? entry + 1 : high;
+                    }
+                })
+                .recover(LedgerException.class, failure -> {
+                    if (!isUnreadable(failure) || !reader.closed() || lastEntry - entry >= TRAILING_ENTRIES) {
+                        throw failure;
+                    }
+                    // Skip the unreadable trailing entry. If the offset is in or after it, the reader fails there
+                    // later.
+                    high = entry;
+                    return null;
+                })
+                .thenCompose(narrowed -> step());
     }
 }

@@ -76,33 +76,28 @@ final class SegmentCursor implements AutoCloseable {
             long entryHint,
             Loop loop,
             Set<Gap.Reason> skipped) {
-        Promise<SegmentCursor> opened = loop.promise();
-        Futures.whenDone(ledger, loop, (reader, failure) -> {
-            if (reader == null) {
-                opened.completeExceptionally(failure == null ? new IllegalStateException() : failure);
-                return;
-            }
+        return loop.adopt(ledger).thenCompose(reader -> {
             SegmentCursor cursor = new SegmentCursor(stream, segment, reader, loop, offset, skipped);
-            boolean fromStart = segment.state() == SegmentInfo.State.NEXT || offset == segment.startOffset();
-            if (fromStart || cursor.lastEntry() < 0) {
-                opened.complete(cursor);
-                return;
+            if (segment.state() == SegmentInfo.State.NEXT
+                    || offset == segment.startOffset()
+                    || cursor.lastEntry() < 0) {
+                return loop.completed(cursor);
             }
-            EntrySearch search = new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset);
-            Futures.whenDone(search.start(entryHint), loop, (entry, searchFailure) -> {
-                if (entry == null && cursor.maySkip(searchFailure)) {
-                    // The search hit a damaged entry that may be skipped, so scan from the first entry.
-                    opened.complete(cursor);
-                } else if (entry == null) {
-                    cursor.close();
-                    opened.completeExceptionally(searchFailure == null ? new IllegalStateException() : searchFailure);
-                } else {
-                    cursor.nextEntry = entry;
-                    opened.complete(cursor);
-                }
-            });
+            return new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset)
+                    .start(entryHint)
+                    .exceptionallyCompose(failure -> {
+                        // If the search has hit a damaged entry that may be skipped, scan from the first entry.
+                        if (cursor.maySkip(Futures.cause(failure))) {
+                            return loop.completed(0L);
+                        }
+                        cursor.close();
+                        return loop.failed(failure);
+                    })
+                    .thenApply(entry -> {
+                        cursor.nextEntry = entry;
+                        return cursor;
+                    });
         });
-        return opened;
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -126,13 +126,25 @@ public final class StreamReaders {
 
     private Promise<Tail> tail(StreamId stream, boolean skipsDeleted) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
-        Promise<Tail> found = loop.promise();
-        loop.onFailure(bug -> found.completeExceptionally(internalError(stream, bug)));
-        loop.execute(() -> Futures.whenDone(
-                queryTail(stream, new StreamMetadataHandle(store, stream, loop), loop, skipsDeleted),
+        return isolated(
+                stream,
                 loop,
-                (tail, failure) -> complete(found, tail, failure)));
-        return found;
+                () -> queryTail(stream, new StreamMetadataHandle(store, stream, loop), loop, skipsDeleted));
+    }
+
+    /** Runs a query in a later task of {@code loop}. An unexpected exception fails only that query. */
+    private static <T> Promise<T> isolated(StreamId stream, IsolatedLoop loop, Supplier<CompletableFuture<T>> query) {
+        Promise<T> result = loop.promise();
+        loop.onFailure(bug -> result.completeExceptionally(internalError(stream, bug)));
+        loop.execute(() -> loop.<T>adopt(query.get())
+                .onComplete(
+                        result::complete,
+                        failure -> result.completeExceptionally(
+                                Bugs.find(failure) instanceof RuntimeException bug
+                                                && !(failure instanceof StreamException)
+                                        ? internalError(stream, bug)
+                                        : failure)));
+        return result;
     }
 
     /** Raises a tail to the last append that this process has acknowledged. */
@@ -242,52 +254,53 @@ public final class StreamReaders {
     private Promise<StreamReader> open(Source source, StartPosition start, ReaderOptions options, IsolatedLoop loop) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
         StreamId stream = source.stream();
-        Promise<StreamReader> opened = loop.promise();
-        loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
+        Source checked = source.checkedBy(latest -> StreamAccess.check(latest, Operation.USE_BY_ID));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
-        loop.execute(() -> Futures.whenDone(
-                resolveOffset(
-                        source.checkedBy(latest -> StreamAccess.check(latest, Operation.USE_BY_ID)),
-                        start,
-                        skipsTruncated,
-                        loop),
-                loop,
-                (position, failure) -> {
-                    if (position == null) {
-                        complete(opened, null, failure);
-                        return;
-                    }
-                    if (!options.skipped().contains(Gap.Reason.REMOVED)
-                            && CompactionState.mayHaveHoles(position.metadata())) {
-                        opened.completeExceptionally(CompactionState.holesNotAccepted(
-                                position.metadata().name()));
-                        return;
-                    }
-                    TailingReader reader = new TailingReader(
-                            stream,
-                            position.offset(),
-                            start.kind() == StartPosition.Kind.TOKEN ? start.token() : null,
-                            config,
-                            options,
-                            source.handle(),
-                            position.metadata(),
-                            source.ledgers(),
-                            loop,
-                            metrics.of(loops.of(stream.value())),
-                            memory.newReader(),
-                            seenTails);
-                    loop.onFailure(bug -> {
-                        StreamException error = internalError(stream, bug);
-                        reader.onInternalError(error);
-                        opened.completeExceptionally(error);
-                    });
-                    reader.start(source.isCurrent().test(position.metadata()));
-                    if (!opened.complete(reader)) {
-                        // The caller has cancelled, and will never close the reader.
-                        reader.close();
-                    }
-                }));
+        Promise<StreamReader> opened = loop.promise();
+        isolated(stream, loop, () -> resolveOffset(checked, start, skipsTruncated, loop))
+                .onComplete(
+                        position -> start(source, position, start, options, loop, opened),
+                        opened::completeExceptionally);
         return opened;
+    }
+
+    private void start(
+            Source source,
+            ResolvedOffset position,
+            StartPosition start,
+            ReaderOptions options,
+            IsolatedLoop loop,
+            Promise<StreamReader> opened) {
+        StreamId stream = source.stream();
+        loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
+        if (!options.skipped().contains(Gap.Reason.REMOVED) && CompactionState.mayHaveHoles(position.metadata())) {
+            opened.completeExceptionally(
+                    CompactionState.holesNotAccepted(position.metadata().name()));
+            return;
+        }
+        TailingReader reader = new TailingReader(
+                stream,
+                position.offset(),
+                start.kind() == StartPosition.Kind.TOKEN ? start.token() : null,
+                config,
+                options,
+                source.handle(),
+                position.metadata(),
+                source.ledgers(),
+                loop,
+                metrics.of(loops.of(stream.value())),
+                memory.newReader(),
+                seenTails);
+        loop.onFailure(bug -> {
+            StreamException error = internalError(stream, bug);
+            reader.onInternalError(error);
+            opened.completeExceptionally(error);
+        });
+        reader.start(source.isCurrent().test(position.metadata()));
+        if (!opened.complete(reader)) {
+            // The caller has cancelled, and will never close the reader.
+            reader.close();
+        }
     }
 
     /**
@@ -296,13 +309,10 @@ public final class StreamReaders {
     public Promise<Long> resolve(StreamId stream, StartPosition start) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
-        Promise<Long> resolved = loop.promise();
-        loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
-        loop.execute(() -> Futures.whenDone(
-                resolveOffset(fromStore(stream, loop), start, true, loop),
+        return isolated(
+                stream,
                 loop,
-                (position, failure) -> complete(resolved, position == null ? null : position.offset(), failure)));
-        return resolved;
+                () -> resolveOffset(fromStore(stream, loop), start, true, loop).thenApply(ResolvedOffset::offset));
     }
 
     /** Translates an unexpected exception into a permanent failure. A retry would read the same data and fail again. */
@@ -316,109 +326,64 @@ public final class StreamReaders {
 
     private Promise<ResolvedOffset> resolveOffset(
             Source source, StartPosition start, boolean skipsTruncated, Loop loop) {
-        StreamId stream = source.stream();
-        Promise<ResolvedOffset> found = loop.promise();
         PositionToken token = start.token();
-        if (token != null && !token.stream().equals(stream)) {
-            found.completeExceptionally(new StreamException.Invalid(
-                    "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream)));
-            return found;
+        if (token != null && !token.stream().equals(source.stream())) {
+            return loop.failed(new StreamException.Invalid(
+                    "the position token belongs to stream %s, not to %s".formatted(token.stream(), source.stream())));
         }
-        Futures.whenDone(source.metadata().get(), loop, (metadata, failure) -> {
-            if (metadata == null) {
-                complete(found, null, failure);
-            } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
-                found.completeExceptionally(new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
-            } else {
-                resolveOffset(start, skipsTruncated, metadata, source, loop, found);
-            }
-        });
-        return found;
-    }
-
-    private void resolveOffset(
-            StartPosition start,
-            boolean skipsTruncated,
-            StreamMetadata metadata,
-            Source source,
-            Loop loop,
-            Promise<ResolvedOffset> found) {
         long value = start.value();
-        switch (start.kind()) {
-            case HEAD -> found.complete(new ResolvedOffset(metadata, metadata.head()));
-            case TIME, TXID, EVENT_TIME -> {
-                Futures.whenDone(
-                        TimeOrTxidSearch.find(
-                                metadata,
-                                start,
-                                segment -> new SegmentSources(store, metadata.id(), loop)
-                                        .open(segment, source.ledgers()::open),
-                                loop),
-                        loop,
-                        (offset, failure) ->
-                                complete(found, offset == null ? null : new ResolvedOffset(metadata, offset), failure));
+        return loop.<StreamMetadata>adopt(source.metadata().get()).thenCompose(metadata -> {
+            if (metadata.state() == StreamMetadata.LifeState.DELETING) {
+                throw new StreamException.Deleted(
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
             }
-            case OFFSET, TOKEN -> {
-                if (value < metadata.head() && !skipsTruncated) {
-                    found.completeExceptionally(new StreamException.OffsetTruncated(
-                            metadata.head(),
-                            "offset %d of stream %s has been truncated; the oldest offset is %d"
-                                    .formatted(value, metadata.name(), metadata.head())));
-                } else if (value <= metadata.endOfEnded()) {
-                    found.complete(new ResolvedOffset(metadata, value));
-                } else {
-                    resolveAgainstTail(metadata, source, loop, found, tail -> value);
+            return switch (start.kind()) {
+                case HEAD -> loop.completed(new ResolvedOffset(metadata, metadata.head()));
+                case TIME, TXID, EVENT_TIME ->
+                    TimeOrTxidSearch.find(
+                                    metadata,
+                                    start,
+                                    segment -> new SegmentSources(store, metadata.id(), loop)
+                                            .open(segment, source.ledgers()::open),
+                                    loop)
+                            .thenApply(offset -> new ResolvedOffset(metadata, offset));
+                case OFFSET, TOKEN -> {
+                    if (value < metadata.head() && !skipsTruncated) {
+                        throw new StreamException.OffsetTruncated(
+                                metadata.head(),
+                                "offset %d of stream %s has been truncated; the oldest offset is %d"
+                                        .formatted(value, metadata.name(), metadata.head()));
+                    }
+                    yield value <= metadata.endOfEnded()
+                            ? loop.completed(new ResolvedOffset(metadata, value))
+                            : resolveAgainstTail(source, loop, tail -> value);
                 }
-            }
-            case TAIL -> resolveAgainstTail(metadata, source, loop, found, Tail::offset);
-            case LAST ->
-                resolveAgainstTail(
-                        metadata,
-                        source,
-                        loop,
-                        found,
-                        tail -> Math.max(tail.metadata().head(), tail.offset() - value));
-            case CURSOR, EXACT_TXID ->
-                found.completeExceptionally(
-                        new StreamException.Invalid("%s of stream %s can only be resolved through its namespace"
-                                .formatted(
-                                        start.cursor() == null ? "an exact txid" : "cursor '" + start.cursor() + "'",
-                                        metadata.name())));
-        }
-    }
-
-    /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
-    private void resolveAgainstTail(
-            StreamMetadata metadata,
-            Source source,
-            Loop loop,
-            Promise<ResolvedOffset> found,
-            ToLongFunction<Tail> choice) {
-        Futures.whenDone(source.tail().get(), loop, (tail, failure) -> {
-            if (tail == null) {
-                complete(found, null, failure);
-                return;
-            }
-            long offset = choice.applyAsLong(tail);
-            if (offset > tail.offset() && RestoreMutations.isHeld(tail.metadata())) {
-                found.completeExceptionally(RestoreMutations.notRestoredYet(tail.metadata(), offset));
-            } else if (offset > tail.offset()) {
-                found.completeExceptionally(new StreamException.OffsetBeyondTail(
-                        tail.offset(),
-                        "offset %d of stream %s does not exist yet: the tail is at %d"
-                                .formatted(offset, metadata.name(), tail.offset())));
-            } else {
-                found.complete(new ResolvedOffset(tail.metadata(), offset));
-            }
+                case TAIL -> resolveAgainstTail(source, loop, Tail::offset);
+                case LAST ->
+                    resolveAgainstTail(
+                            source, loop, tail -> Math.max(tail.metadata().head(), tail.offset() - value));
+                case CURSOR, EXACT_TXID ->
+                    throw new StreamException.Invalid("%s of stream %s can only be resolved through its namespace"
+                            .formatted(
+                                    start.cursor() == null ? "an exact txid" : "cursor '" + start.cursor() + "'",
+                                    metadata.name()));
+            };
         });
     }
 
-    private static <T> void complete(Promise<T> promise, @Nullable T value, @Nullable Throwable failure) {
-        if (value != null) {
-            promise.complete(value);
-        } else {
-            promise.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-        }
+    /** Queries the tail, and completes with the offset that {@code choice} computes from it. */
+    private static Promise<ResolvedOffset> resolveAgainstTail(Source source, Loop loop, ToLongFunction<Tail> choice) {
+        return loop.<Tail>adopt(source.tail().get()).thenApply(tail -> {
+            long offset = choice.applyAsLong(tail);
+            if (offset <= tail.offset()) {
+                return new ResolvedOffset(tail.metadata(), offset);
+            }
+            throw RestoreMutations.isHeld(tail.metadata())
+                    ? RestoreMutations.notRestoredYet(tail.metadata(), offset)
+                    : new StreamException.OffsetBeyondTail(
+                            tail.offset(),
+                            "offset %d of stream %s does not exist yet: the tail is at %d"
+                                    .formatted(offset, tail.metadata().name(), tail.offset()));
+        });
     }
 }

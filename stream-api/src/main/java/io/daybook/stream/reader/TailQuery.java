@@ -1,10 +1,12 @@
 package io.daybook.stream.reader;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
@@ -17,12 +19,15 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
-    private static final long RETRY_BACKOFF_NANOS = 100_000_000;
+    private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
     /** A denial ends the query early. It is retried briefly, because one bookie may lag in reloading its rules. */
     private static final int DENIALS_MAX = 5;
@@ -45,9 +50,8 @@ public final class TailQuery {
     private final Loop loop;
     private final Deadline deadline;
     private int denials;
-    private final Promise<Tail> result;
     private final boolean skipsDeleted;
-    private final List<LedgerId> notFound = new ArrayList<>(0);
+    private final Set<LedgerId> notFound = new TreeSet<>();
     private final Map<Long, Long> openBytes = new TreeMap<>();
     private long lastTxid;
 
@@ -62,7 +66,6 @@ public final class TailQuery {
         this.ledgers = ledgers;
         this.loop = loop;
         this.deadline = Deadline.after(loop.clock(), timeout);
-        this.result = loop.promise();
     }
 
     /**
@@ -116,8 +119,7 @@ public final class TailQuery {
             Duration timeout,
             boolean skipsDeleted) {
         TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, skipsDeleted);
-        query.start();
-        return query.result;
+        return query.retrying(query::query);
     }
 
     /**
@@ -132,141 +134,93 @@ public final class TailQuery {
             Loop loop,
             Duration timeout) {
         TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, false);
-        query.startFrom(fresh, cached);
-        return query.result;
+        Iterator<StreamMetadata> first = List.of(fresh).iterator();
+        return query.retrying(() -> first.hasNext() ? query.queryFrom(first.next(), cached) : query.query());
     }
 
-    private void startFrom(StreamMetadata fresh, CachedLedgers cached) {
+    private Promise<Tail> retrying(Supplier<Promise<Tail>> attempt) {
+        return Retry.until(loop, deadline, BACKOFF, this::isRetryable, attempt).recover(Exception.class, failure -> {
+            Throwable cause = failure.getCause() instanceof LedgerException.Unauthorized denial ? denial : failure;
+            throw failure instanceof StreamException known
+                    ? known
+                    : new StreamException.Unavailable(
+                            Outcome.NOT_APPLIED, "cannot find the tail of the stream: " + cause.getMessage(), cause);
+        });
+    }
+
+    private boolean isRetryable(Throwable failure) {
+        return failure.getCause() instanceof LedgerException.Unauthorized
+                ? ++denials <= DENIALS_MAX
+                : !(failure instanceof StreamException);
+    }
+
+    private Promise<Tail> queryFrom(StreamMetadata fresh, CachedLedgers cached) {
         lastTxid = fresh.tail().txid();
-        List<SegmentInfo> openSegments = fresh.unended();
-        Futures.whenDone(cached.openRefreshed(openSegments.get(0).ledger()), loop, (reader, failure) -> {
-            if (failure != null) {
-                retry(failure);
-            } else if (reader == null) {
-                querySegments(fresh, openSegments, fresh.endOfEnded());
-            } else {
-                onConfirmed(fresh, openSegments, fresh.endOfEnded(), reader, reader.lastAddConfirmed());
+        List<SegmentInfo> open = fresh.unended();
+        return cached.openRefreshed(open.get(0).ledger())
+                .thenCompose(reader -> reader == null
+                        ? querySegments(fresh, open, fresh.endOfEnded())
+                        : readLast(fresh, open, fresh.endOfEnded(), reader, loop.completed(reader.lastAddConfirmed())));
+    }
+
+    private Promise<Tail> query() {
+        return metadataHandle.read(deadline).thenCompose(metadata -> {
+            if (metadata.state() == StreamMetadata.LifeState.DELETING) {
+                throw new StreamException.Deleted(
+                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
             }
+            lastTxid = metadata.tail().txid();
+            return querySegments(metadata, metadata.unended(), metadata.endOfEnded());
         });
     }
 
-    private void start() {
-        Futures.whenDone(metadataHandle.read(deadline), loop, (metadata, failure) -> {
-            if (metadata == null) {
-                result.completeExceptionally(failure == null ? new IllegalStateException() : failure);
-            } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
-                result.completeExceptionally(new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
-            } else {
-                lastTxid = metadata.tail().txid();
-                querySegments(metadata, metadata.unended(), metadata.endOfEnded());
-            }
-        });
-    }
-
-    private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
-        if (openSegments.isEmpty()) {
-            result.complete(Tail.of(metadata, end, lastTxid, openBytes));
-            return;
+    private Promise<Tail> querySegments(StreamMetadata metadata, List<SegmentInfo> open, long end) {
+        if (open.isEmpty()) {
+            return loop.completed(Tail.of(metadata, end, lastTxid, openBytes));
         }
-        SegmentInfo segment = openSegments.get(0);
-        Futures.whenDone(
-                Objects.requireNonNull(ledgers, "an open segment needs a ledger client")
-                        .open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)),
-                loop,
-                (reader, failure) -> {
-                    if (skipsDeleted && failure instanceof LedgerException.NoSuchLedger) {
-                        onNotFound(metadata, openSegments, end, failure);
-                        return;
+        SegmentInfo segment = open.get(0);
+        LedgerClient client = Objects.requireNonNull(ledgers, "an open segment needs a ledger client");
+        return loop.<LedgerReader>adopt(client.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
+                .thenApply(reader -> readLast(metadata, open, end, reader, loop.adopt(reader.readLastAddConfirmed())))
+                .recover(LedgerException.NoSuchLedger.class, missing -> {
+                    // The first time, the metadata is read again, because the segment may just have been removed.
+                    if (!skipsDeleted || notFound.add(segment.ledger())) {
+                        throw missing;
                     }
-                    if (reader == null) {
-                        retry(failure);
-                        return;
+                    LOG.warn(
+                            "stream={} ledger {} of open segment {} no longer exists, so the tail excludes its records",
+                            metadata.name(),
+                            segment.ledger(),
+                            segment.seq());
+                    return querySegments(metadata, open.subList(1, open.size()), Math.max(end, metadata.head()));
+                })
+                .thenCompose(tail -> tail);
+    }
+
+    /** Reads the last confirmed entry of the first open segment, closes its reader, and continues if it has ended. */
+    private Promise<Tail> readLast(
+            StreamMetadata metadata, List<SegmentInfo> open, long end, LedgerReader reader, Promise<Long> confirmed) {
+        List<SegmentInfo> following = open.subList(1, open.size());
+        return confirmed
+                .thenCompose(entry -> {
+                    // A recovered ledger is closed without an end marker, and may be empty.
+                    List<SegmentInfo> remaining = reader.closed() ? following : List.of();
+                    if (entry < 0) {
+                        return querySegments(metadata, remaining, end);
                     }
-                    Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, lacFailure) -> {
-                        if (confirmed == null) {
-                            reader.close();
-                            retry(lacFailure);
-                        } else {
-                            onConfirmed(metadata, openSegments, end, reader, confirmed);
+                    return loop.<LedgerEntries>adopt(reader.read(entry, entry)).thenCompose(entries -> {
+                        try (entries;
+                                RecordBatch last = RecordBatch.parse(
+                                        entries.entries().get(0).payload().retainedSlice())) {
+                            BatchHeader header = last.header();
+                            lastTxid = header.lastTxid();
+                            openBytes.put(
+                                    open.get(0).seq(), entries.entries().get(0).length());
+                            return querySegments(
+                                    metadata, header.control() ? following : remaining, header.endOffset());
                         }
                     });
-                });
-    }
-
-    /** Continues with the LAC of the first open segment, and closes its reader. */
-    private void onConfirmed(
-            StreamMetadata metadata, List<SegmentInfo> openSegments, long end, LedgerReader reader, long confirmed) {
-        // A recovered ledger is closed without an end marker, and may be empty. The stream continues in the next
-        // segment.
-        List<SegmentInfo> remaining = reader.closed() ? following(openSegments) : List.of();
-        if (confirmed < 0) {
-            reader.close();
-            querySegments(metadata, remaining, end);
-        } else {
-            readLast(metadata, openSegments, remaining, reader, confirmed);
-        }
-    }
-
-    /**
-     * Handles a missing ledger. The first time, rereads the metadata, because the segment may just have been removed.
-     */
-    private void onNotFound(StreamMetadata metadata, List<SegmentInfo> openSegments, long end, Throwable failure) {
-        SegmentInfo segment = openSegments.get(0);
-        if (!notFound.contains(segment.ledger())) {
-            notFound.add(segment.ledger());
-            retry(failure);
-            return;
-        }
-        LOG.warn(
-                "stream={} ledger {} of open segment {} no longer exists, so the tail excludes its records",
-                metadata.name(),
-                segment.ledger(),
-                segment.seq());
-        querySegments(metadata, following(openSegments), Math.max(end, metadata.head()));
-    }
-
-    private void readLast(
-            StreamMetadata metadata,
-            List<SegmentInfo> openSegments,
-            List<SegmentInfo> remaining,
-            LedgerReader reader,
-            long entry) {
-        Futures.whenDone(reader.read(entry, entry), loop, (entries, failure) -> {
-            reader.close();
-            if (entries == null) {
-                retry(failure);
-                return;
-            }
-            try (entries;
-                    RecordBatch last =
-                            RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
-                BatchHeader header = last.header();
-                lastTxid = header.lastTxid();
-                openBytes.put(
-                        openSegments.get(0).seq(), entries.entries().get(0).length());
-                querySegments(metadata, header.control() ? following(openSegments) : remaining, header.endOffset());
-            } catch (StreamException invalid) {
-                result.completeExceptionally(invalid);
-            }
-        });
-    }
-
-    private static List<SegmentInfo> following(List<SegmentInfo> openSegments) {
-        return openSegments.subList(1, openSegments.size());
-    }
-
-    private void retry(@Nullable Throwable failure) {
-        Throwable cause =
-                failure != null && failure.getCause() instanceof LedgerException.Unauthorized denial ? denial : failure;
-        if (deadline.expired(loop.clock())
-                || (cause instanceof LedgerException.Unauthorized && ++denials > DENIALS_MAX)) {
-            result.completeExceptionally(new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    "cannot find the tail of the stream: " + (cause == null ? "no response" : cause.getMessage()),
-                    cause));
-        } else {
-            loop.schedule(RETRY_BACKOFF_NANOS, this::start);
-        }
+                })
+                .whenComplete((tail, failure) -> reader.close());
     }
 }

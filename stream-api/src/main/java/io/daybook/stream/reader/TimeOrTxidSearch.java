@@ -1,9 +1,10 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.error.DaybookException;
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.ledger.LedgerEntries;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
@@ -12,14 +13,12 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
-import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.TailState;
 import io.daybook.stream.source.SegmentSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
 /**
  * Finds the first record whose timestamp, transaction id (txid) or event time is at least a given value. Timestamps,
@@ -37,7 +36,11 @@ final class TimeOrTxidSearch {
     private final long value;
     private final Function<SegmentInfo, CompletableFuture<SegmentSource>> sources;
     private final Loop loop;
-    private final Promise<Long> result;
+
+    // The offset of the first matching record, or -1 until it is found.
+    private long match = -1;
+    // The known end of the entries that precede the match.
+    private long end;
 
     private TimeOrTxidSearch(
             StreamMetadata metadata,
@@ -50,7 +53,7 @@ final class TimeOrTxidSearch {
         this.value = position.value();
         this.sources = sources;
         this.loop = loop;
-        this.result = loop.promise();
+        this.end = metadata.endOfEnded();
     }
 
     /**
@@ -70,8 +73,18 @@ final class TimeOrTxidSearch {
         while (from < segments.size() && segments.get(from).ended() && search.precedesMatch(segments.get(from))) {
             from++;
         }
-        search.searchSegments(segments.subList(from, segments.size()), metadata.endOfEnded());
-        return search.result;
+        List<Integer> indexes = IntStream.range(from, segments.size()).boxed().toList();
+        return Async.forEachWhile(loop, indexes, 1, () -> search.match < 0, search::searchSegment)
+                .thenApply(done -> Math.max(metadata.head(), search.match < 0 ? search.end : search.match))
+                .recover(Exception.class, failure -> {
+                    throw failure instanceof StreamException known
+                            ? known
+                            : new StreamException.Unavailable(
+                                    StreamException.Outcome.NOT_APPLIED,
+                                    "stream %s could not be searched: %s"
+                                            .formatted(metadata.name(), failure.getMessage()),
+                                    failure instanceof DaybookException ? failure : null);
+                });
     }
 
     private boolean precedesMatch(SegmentInfo segment) {
@@ -93,185 +106,91 @@ final class TimeOrTxidSearch {
         };
     }
 
-    /**
-     * Searches the remaining segments of the stream in order.
-     *
-     * @param end the known end offset of the preceding segments
-     */
-    private void searchSegments(List<SegmentInfo> segments, long end) {
-        if (segments.isEmpty()) {
-            complete(end);
-            return;
-        }
-        SegmentInfo segment = segments.get(0);
+    private Promise<Void> searchSegment(int index) {
+        SegmentInfo segment = metadata.segments().get(index);
         if (segment.state() == SegmentInfo.State.LOST) {
-            complete(segment.startOffset());
-            return;
+            match = segment.startOffset();
+            return loop.completed(null);
         }
-        Futures.whenDone(sources.apply(segment), loop, (reader, failure) -> {
-            if (reader == null) {
-                fail(failure);
-                return;
-            }
+        SegmentInfo previous = index == 0 ? null : metadata.segments().get(index - 1);
+        return withSource(segment, reader -> {
             long last = segment.ended() ? segment.lastEntry() : reader.lastAddConfirmed();
-            List<SegmentInfo> all = metadata.segments();
-            int previous = all.size() - segments.size() - 1;
-            if (last < 0 || previous < 0 || all.get(previous).ended()) {
-                searchLedger(segments, reader, last, end);
-                return;
+            if (last < 0 || previous == null || previous.ended()) {
+                return searchLedger(reader, last);
             }
             // The writer has rolled, and may have appended to the previous segment after it was searched.
-            withHeader(reader, 0, start -> {
-                if (start.baseOffset() <= end) {
-                    searchLedger(segments, reader, last, end);
-                } else {
-                    reader.close();
-                    searchAgain(all.subList(previous, all.size()), start.baseOffset());
-                }
-            });
+            return readHeader(reader, 0)
+                    .thenCompose(start -> start.baseOffset() <= end
+                            ? loop.completed(null)
+                            : searchAgain(previous, start.baseOffset()))
+                    .thenCompose(done -> match < 0 ? searchLedger(reader, last) : loop.completed(null));
         });
     }
 
-    /** Searches from a segment on whose successor has proved that it ends at {@code end}. */
-    private void searchAgain(List<SegmentInfo> segments, long end) {
-        Futures.whenDone(sources.apply(segments.get(0)), loop, (reader, failure) -> {
-            if (reader == null) {
-                fail(failure);
-            } else {
-                findLastAndSearch(segments, reader, Math.max(0, reader.lastAddConfirmed()), end);
-            }
-        });
+    private Promise<Void> withSource(SegmentInfo segment, Function<SegmentSource, Promise<Void>> use) {
+        return loop.<SegmentSource>adopt(sources.apply(segment))
+                .thenCompose(reader -> use.apply(reader).whenComplete((done, failure) -> reader.close()));
     }
 
-    /** The bookies may not know yet that the entries up to {@code end} are confirmed. */
-    private void findLastAndSearch(List<SegmentInfo> segments, SegmentSource reader, long entry, long end) {
-        withHeader(reader, entry, header -> {
-            if (header.endOffset() < end) {
-                findLastAndSearch(segments, reader, entry + 1, end);
-            } else {
-                searchLedger(segments, reader, entry, end);
-            }
-        });
+    /** Searches a segment whose successor has proved that it ends at {@code provenEnd}. */
+    private Promise<Void> searchAgain(SegmentInfo segment, long provenEnd) {
+        end = provenEnd;
+        return withSource(
+                segment,
+                reader -> findLast(reader, Math.max(0, reader.lastAddConfirmed()))
+                        .thenCompose(last -> searchLedger(reader, last)));
     }
 
-    /** Searches the first segment up to its entry {@code last}, and then the other segments. Closes {@code reader}. */
-    private void searchLedger(List<SegmentInfo> segments, SegmentSource reader, long last, long end) {
-        findEntry(reader, last, end, (entry, segmentEnd) -> {
-            if (entry == null) {
-                // No record in this segment matches.
-                reader.close();
-                searchSegments(segments.subList(1, segments.size()), segmentEnd);
-            } else if (kind == Kind.EVENT_TIME) {
-                scanEventTimes(segments, reader, entry, last, segmentEnd);
-            } else {
-                Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
-                    reader.close();
-                    if (offset == null) {
-                        fail(scanFailure);
-                    } else {
-                        complete(offset);
-                    }
-                });
-            }
-        });
+    /** The bookies may not know yet that the entries up to the end are confirmed. */
+    private Promise<Long> findLast(SegmentSource reader, long entry) {
+        return readHeader(reader, entry)
+                .thenCompose(header -> header.endOffset() < end ? findLast(reader, entry + 1) : loop.completed(entry));
     }
 
-    /** Scans the entries {@code first} to {@code last} of the first segment, and then searches the other segments. */
-    private void scanEventTimes(List<SegmentInfo> segments, SegmentSource reader, long first, long last, long end) {
-        Futures.whenDone(
-                EventTimeScan.run(reader, first, last, metadata.head(), value, loop), loop, (stop, failure) -> {
-                    reader.close();
-                    if (stop == null) {
-                        fail(failure);
-                    } else if (stop.matches()) {
-                        complete(stop.offset());
-                    } else {
-                        searchSegments(segments.subList(1, segments.size()), Math.max(end, stop.offset()));
-                    }
-                });
+    /** Searches the entries up to {@code last}, by the source's index if it has one. */
+    private Promise<Void> searchLedger(SegmentSource reader, long last) {
+        return loop.<Long>adopt(reader.search(this::precedesMatch))
+                .thenCompose(indexed -> indexed == SegmentSource.NO_INDEX
+                        ? binarySearch(reader, 0, last + 1)
+                        : binarySearch(reader, Math.min(indexed, last), Math.min(indexed, last + 1)))
+                .thenCompose(entry -> entry > last ? loop.completed(null) : scan(reader, entry, last));
     }
 
-    private interface SearchCallback {
-        /**
-         * Receives the result of a binary search.
-         *
-         * @param entry the first entry that contains a match, or null if there is none
-         * @param end if there is no match, the offset after the last entry
-         */
-        void done(@Nullable Long entry, long end);
-    }
-
-    /** Finds the first matching entry up to {@code last}, by the source's index if it has one. */
-    private void findEntry(SegmentSource reader, long last, long end, SearchCallback callback) {
-        Futures.whenDone(reader.search(this::precedesMatch), loop, (indexed, failure) -> {
-            if (indexed == null) {
-                reader.close();
-                fail(failure);
-            } else if (indexed == SegmentSource.NO_INDEX) {
-                binarySearch(reader, 0, last + 1, last + 1, end, callback);
-            } else {
-                binarySearch(reader, Math.min(indexed, last), Math.min(indexed, last + 1), last + 1, end, callback);
-            }
-        });
-    }
-
-    /**
-     * Finds the first matching entry in {@code [low, high]}. The entry {@code high} is known to match, unless it equals
-     * {@code entryCount}, which is one past the last entry.
-     */
-    private void binarySearch(
-            SegmentSource reader, long low, long high, long entryCount, long end, SearchCallback callback) {
+    /** Finds the first matching entry in {@code [low, high]}. The entry {@code high} matches, or is beyond the last. */
+    private Promise<Long> binarySearch(SegmentSource reader, long low, long high) {
         if (low >= high) {
-            callback.done(high == entryCount ? null : high, end);
-            return;
+            return loop.completed(high);
         }
         long middle = low + (high - low) / 2;
-        withHeader(reader, middle, header -> {
-            if (precedesMatch(TailState.after(header))) {
-                binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
-            } else {
-                binarySearch(reader, low, middle, entryCount, end, callback);
+        return readHeader(reader, middle).thenCompose(header -> {
+            if (!precedesMatch(TailState.after(header))) {
+                return binarySearch(reader, low, middle);
             }
+            end = Math.max(end, header.endOffset());
+            return binarySearch(reader, middle + 1, high);
         });
     }
 
-    /** Reads the header of an entry. A failure closes {@code reader} and ends the search. */
-    private void withHeader(SegmentSource reader, long entry, Consumer<BatchHeader> use) {
-        Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
-            if (entries == null) {
-                reader.close();
-                fail(failure);
-                return;
-            }
-            BatchHeader header;
-            try (entries) {
-                header = RecordFormat.readHeader(entries.entries().get(0).payload());
-            } catch (StreamException invalid) {
-                reader.close();
-                fail(invalid);
-                return;
-            }
-            use.accept(header);
-        });
+    private Promise<BatchHeader> readHeader(SegmentSource reader, long entry) {
+        return EntrySearch.readHeader(reader, entry, loop);
     }
 
-    /** Returns the offset of the first matching record in {@code entry}. */
-    private Promise<Long> scan(SegmentSource reader, long entry) {
-        Promise<Long> offset = loop.promise();
-        Futures.whenDone(reader.readUnconfirmed(entry, entry), loop, (entries, failure) -> {
-            if (entries == null) {
-                offset.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-                return;
-            }
+    /** Looks for the matching record from entry {@code first} on. */
+    private Promise<Void> scan(SegmentSource reader, long first, long last) {
+        if (kind == Kind.EVENT_TIME) {
+            return EventTimeScan.run(reader, first, last, metadata.head(), value, loop)
+                    .thenAccept(stop -> {
+                        match = stop.matches() ? stop.offset() : -1;
+                        end = Math.max(end, stop.offset());
+                    });
+        }
+        return loop.<LedgerEntries>adopt(reader.readUnconfirmed(first, first)).thenAccept(entries -> {
             try (entries;
                     RecordBatch batch =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
-                offset.complete(firstMatch(batch));
-            } catch (StreamException invalid) {
-                offset.completeExceptionally(invalid);
+                match = firstMatch(batch);
             }
         });
-        return offset;
     }
 
     /** If compaction has removed all matching records of the batch, the result is the offset after it. */
@@ -287,21 +206,5 @@ final class TimeOrTxidSearch {
             }
         }
         return header.endOffset();
-    }
-
-    private void complete(long offset) {
-        result.complete(Math.max(metadata.head(), offset));
-    }
-
-    private void fail(@Nullable Throwable failure) {
-        if (failure instanceof StreamException known) {
-            result.completeExceptionally(known);
-        } else {
-            result.completeExceptionally(new StreamException.Unavailable(
-                    StreamException.Outcome.NOT_APPLIED,
-                    "stream %s could not be searched: %s"
-                            .formatted(metadata.name(), failure == null ? "no response" : failure.getMessage()),
-                    failure instanceof DaybookException ? failure : null));
-        }
     }
 }
