@@ -98,15 +98,15 @@ class ProxyScaleTest {
 
         for (int i = 0; i < 150; i++) {
             String name = "s" + i;
-            CompletableFuture<?> resumed = append(survivor, name);
-            first.add(resumed);
-            secondCameLast.add(resumed.thenCompose(done -> append(survivor, name))
-                    .thenApply(done -> first.stream().allMatch(CompletableFuture::isDone)));
+            first.add(append(survivor, name)
+                    .thenRun(() -> secondCameLast.add(append(survivor, name)
+                            .thenApply(done -> first.stream().allMatch(CompletableFuture::isDone)))));
         }
 
+        world.await(CompletableFuture.allOf(first.toArray(CompletableFuture[]::new)));
         world.await(CompletableFuture.allOf(secondCameLast.toArray(CompletableFuture[]::new)));
-        // Without the hold, the second appends of the first streams would overtake the other takeovers.
-        assertThat(secondCameLast.subList(0, 16)).allMatch(CompletableFuture::join);
+        // Without the hold, the second appends of the first 64 streams would overtake the other takeovers.
+        assertThat(secondCameLast.subList(0, 64)).allMatch(CompletableFuture::join);
     }
 
     private static CompletableFuture<?> append(ClusterProxy proxy, String stream) {
