@@ -145,6 +145,7 @@ final class ArchitectureTest {
             "stream.metadata",
             "stream.source",
             "stream.writer.. stream.reader..",
+            "stream.rewrite",
             // namespace
             "namespace",
             "namespace.metadata..",
