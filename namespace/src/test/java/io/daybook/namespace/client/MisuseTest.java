@@ -457,6 +457,8 @@ class MisuseTest {
                     return;
                 } catch (ExecutionException failed) {
                     allowed(Futures.cause(failed));
+                } catch (AssertionError unusable) {
+                    throw new AssertionError("the result of " + description + " is unusable", unusable);
                 } catch (TimeoutException never) {
                     throw new AssertionError(description + " was never answered");
                 } catch (InterruptedException unexpected) {

@@ -1,6 +1,7 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
@@ -139,19 +140,24 @@ public final class TailQuery {
     }
 
     private Promise<Tail> retrying(Supplier<Promise<Tail>> attempt) {
-        return Retry.until(loop, deadline, BACKOFF, this::isRetryable, attempt).recover(Exception.class, failure -> {
-            Throwable cause = failure.getCause() instanceof LedgerException.Unauthorized denial ? denial : failure;
-            throw failure instanceof StreamException known
-                    ? known
-                    : new StreamException.Unavailable(
-                            Outcome.NOT_APPLIED, "cannot find the tail of the stream: " + cause.getMessage(), cause);
-        });
+        return Retry.until(loop, deadline, BACKOFF, this::isRetryable, attempt)
+                .recoverWith(Exception.class, failure -> {
+                    Throwable cause =
+                            failure.getCause() instanceof LedgerException.Unauthorized denial ? denial : failure;
+                    return loop.failed(
+                            failure instanceof StreamException || Bugs.find(failure) != null
+                                    ? failure
+                                    : new StreamException.Unavailable(
+                                            Outcome.NOT_APPLIED,
+                                            "cannot find the tail of the stream: " + cause.getMessage(),
+                                            cause));
+                });
     }
 
     private boolean isRetryable(Throwable failure) {
         return failure.getCause() instanceof LedgerException.Unauthorized
                 ? ++denials <= DENIALS_MAX
-                : !(failure instanceof StreamException);
+                : !(failure instanceof StreamException) && Bugs.find(failure) == null;
     }
 
     private Promise<Tail> queryFrom(StreamMetadata fresh, CachedLedgers cached) {

@@ -1,6 +1,7 @@
 package io.daybook.stream.writer;
 
 import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
@@ -28,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -226,15 +228,17 @@ final class SegmentAcquisition {
     /** Retries a step until the deadline, because a segment must never be skipped. Damage and loss are not retried. */
     private <T> Promise<T> retry(
             SegmentRecovery recovery, @Nullable SegmentInfo segment, Claim attempt, Supplier<Promise<T>> step) {
-        return Retry.until(loop, attempt.deadline(), BACKOFF, failure -> !(failure instanceof StreamException), () -> {
+        Predicate<Throwable> mayPass = failure -> !(failure instanceof StreamException) && Bugs.find(failure) == null;
+        return Retry.until(loop, attempt.deadline(), BACKOFF, mayPass, () -> {
                     checkRunning();
                     return step.get();
                 })
-                .recover(Exception.class, failure -> {
-                    throw failure instanceof StreamException known
-                            ? known
-                            : recovery.timedOut(segment, settings.recoveryTimeout(), failure);
-                });
+                .recoverWith(
+                        Exception.class,
+                        failure -> loop.failed(
+                                mayPass.test(failure)
+                                        ? recovery.timedOut(segment, settings.recoveryTimeout(), failure)
+                                        : failure));
     }
 
     private Promise<Acquired> store(Recovered recovered, @Nullable Successor first, Claim attempt) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Backoff;
+import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -91,7 +92,9 @@ public final class SegmentLedgers {
                 loop,
                 env.deadline(env.settings().repairGiveUp()),
                 OPEN_BACKOFF,
-                failure -> !stopped && !(failure instanceof StreamException.Unavailable tooFew && tooFew.isFinal()),
+                failure -> !stopped
+                        && Bugs.find(failure) == null
+                        && !(failure instanceof StreamException.Unavailable tooFew && tooFew.isFinal()),
                 () -> create().recoverWith(LedgerException.class, failure -> {
                             if (!stopped && !warned.getAndSet(true)) {
                                 LOG.warn(
