@@ -4,7 +4,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.Versioned;
@@ -211,8 +210,10 @@ final class RewriteScheduler {
                 forget(id);
             } else if (isOpen() && isAssigned(id)) {
                 // The janitor warns of unreadable streams and of outages in general.
-                boolean outage = failure instanceof MetaException || failure instanceof StreamException.Unavailable;
-                LOG.atLevel(!outage && planned.contains(id) && failing.add(id) ? Level.WARN : Level.DEBUG)
+                LOG.atLevel(
+                                !Rewrites.isOutage(failure) && planned.contains(id) && failing.add(id)
+                                        ? Level.WARN
+                                        : Level.DEBUG)
                         .log(
                                 "the job '{}' has failed for a stream, retrying later: {} stream={}",
                                 job.feature().label(),

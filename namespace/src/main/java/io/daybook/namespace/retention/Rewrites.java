@@ -4,6 +4,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
@@ -129,6 +130,12 @@ final class Rewrites {
                                         .mapToLong(SegmentInfo::bytes)
                                         .sum()
                                 < UNCOPIED_BYTES_MAX);
+    }
+
+    /** Returns whether the metadata store is unavailable, or the session has ended. A refusal does not pass by itself. */
+    static boolean isOutage(Throwable failure) {
+        Throwable cause = failure instanceof StreamException.Unavailable ? failure.getCause() : failure;
+        return cause == null || (cause instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED);
     }
 
     /** Runs {@code work}, unless this worker is already busy with the stream. */

@@ -10,7 +10,6 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.namespace.metadata.NamespaceFeatures;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
@@ -157,7 +156,7 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
                                 stream.id());
                     } else if (failure != null
                             && !(failure instanceof ObjectStoreException
-                                    || failure instanceof StreamException.Unavailable
+                                    || Rewrites.isOutage(failure)
                                     || failure instanceof LedgerException.NotEnoughBookies)) {
                         run.forEach(segment -> postponed.put(segment.ledger(), true));
                     }

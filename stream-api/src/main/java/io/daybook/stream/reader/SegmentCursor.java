@@ -1,5 +1,6 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -83,8 +84,8 @@ final class SegmentCursor implements AutoCloseable {
                     || cursor.lastEntry() < 0) {
                 return loop.completed(cursor);
             }
-            return new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset)
-                    .start(entryHint)
+            EntrySearch search = new EntrySearch(reader, loop, segment.startOffset(), cursor.lastEntry(), offset);
+            return Async.on(loop, () -> search.start(entryHint))
                     .exceptionallyCompose(failure -> {
                         // If the search has hit a damaged entry that may be skipped, scan from the first entry.
                         if (cursor.maySkip(Futures.cause(failure))) {

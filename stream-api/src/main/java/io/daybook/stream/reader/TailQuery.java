@@ -155,7 +155,8 @@ public final class TailQuery {
     }
 
     private boolean isRetryable(Throwable failure) {
-        return failure.getCause() instanceof LedgerException.Unauthorized
+        return failure instanceof LedgerException.Unauthorized
+                        || failure.getCause() instanceof LedgerException.Unauthorized
                 ? ++denials <= DENIALS_MAX
                 : !(failure instanceof StreamException) && Bugs.find(failure) == null;
     }

@@ -2,6 +2,7 @@ package io.daybook.stream.reader;
 
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.LedgerEntries;
@@ -76,15 +77,16 @@ final class TimeOrTxidSearch {
         List<Integer> indexes = IntStream.range(from, segments.size()).boxed().toList();
         return Async.forEachWhile(loop, indexes, 1, () -> search.match < 0, search::searchSegment)
                 .thenApply(done -> Math.max(metadata.head(), search.match < 0 ? search.end : search.match))
-                .recover(Exception.class, failure -> {
-                    throw failure instanceof StreamException known
-                            ? known
-                            : new StreamException.Unavailable(
-                                    StreamException.Outcome.NOT_APPLIED,
-                                    "stream %s could not be searched: %s"
-                                            .formatted(metadata.name(), failure.getMessage()),
-                                    failure instanceof DaybookException ? failure : null);
-                });
+                .recoverWith(
+                        Exception.class,
+                        failure -> loop.failed(
+                                failure instanceof StreamException || Bugs.find(failure) != null
+                                        ? failure
+                                        : new StreamException.Unavailable(
+                                                StreamException.Outcome.NOT_APPLIED,
+                                                "stream %s could not be searched: %s"
+                                                        .formatted(metadata.name(), failure.getMessage()),
+                                                failure instanceof DaybookException ? failure : null)));
     }
 
     private boolean precedesMatch(SegmentInfo segment) {
@@ -129,7 +131,8 @@ final class TimeOrTxidSearch {
 
     private Promise<Void> withSource(SegmentInfo segment, Function<SegmentSource, Promise<Void>> use) {
         return loop.<SegmentSource>adopt(sources.apply(segment))
-                .thenCompose(reader -> use.apply(reader).whenComplete((done, failure) -> reader.close()));
+                .thenCompose(reader ->
+                        Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
     }
 
     /** Searches a segment whose successor has proved that it ends at {@code provenEnd}. */
