@@ -92,8 +92,8 @@ public interface MetaStore extends AutoCloseable {
     /**
      * Calls {@code changed} on {@code loop} soon after the node at {@code path} is created, changed or deleted, after
      * its set of children changes, and after a lost session is re-established. Notifications may be coalesced or
-     * spurious, so the caller should read the node again after each one. That read shows the reported change, even if it
-     * is not linearizable.
+     * spurious, so the caller should read the node again after each one. That read shows the reported change, even if
+     * it is not linearizable.
      */
     Watch watch(String path, Runnable changed, Loop loop);
 

@@ -151,9 +151,9 @@ public final class NamespaceFeatures {
     }
 
     /**
-     * Returns whether a stream may start to use a feature. The features of an owner without a session are unknown, so the
-     * result depends on whether it has an open segment. If it has none, it has no appends in flight, and the janitor
-     * never removes it.
+     * Returns whether a stream may start to use a feature. The features of an owner without a session are unknown, so
+     * the result depends on whether it has an open segment. If it has none, it has no appends in flight, and the
+     * janitor never removes it.
      */
     public Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
         StreamOwner owner = stream.owner();

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Follows the registrations of selected processes. The node of any other process is read only once, because direct
  * clients can be numerous and short-lived.
  *
- * <p>Thread safety: confined to the loop, except {@link #start}, {@link #hasEnded}, {@link #onMissing} and {@link #close}.
+ * <p>Thread safety: confined to the loop, except {@link #start}, {@link #hasEnded}, {@link #onMissing} and {@link
+ * #close}.
  */
 final class InstanceSubscription implements ProcessRegistry.Subscription {
     /** Watches report the changes. The interval only matters after a failed read. */
@@ -83,7 +84,9 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
         refreshes.start(Duration.ZERO);
     }
 
-    /** Returns whether a process is known to have ended. The thousands of streams of a failed proxy share that result. */
+    /**
+     * Returns whether a process is known to have ended. The thousands of streams of a failed proxy share that result.
+     */
     boolean hasEnded(String id) {
         return !refreshes.isClosed() && refreshedConnection == store.connectionId() && ended.getIfPresent(id) != null;
     }

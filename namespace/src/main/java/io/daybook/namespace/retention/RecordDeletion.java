@@ -138,9 +138,9 @@ public final class RecordDeletion {
     }
 
     /**
-     * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes. If the segment is open, its writer first
-     * loses the stream, and is then fenced. A fenced writer that still owned the stream would continue in its prepared
-     * segment, which the mark drops. {@link ClusterClock#ready} must have completed.
+     * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes. If the segment is open, its writer
+     * first loses the stream, and is then fenced. A fenced writer that still owned the stream would continue in its
+     * prepared segment, which the mark drops. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);

@@ -47,7 +47,9 @@ interface RewriteJob<P> {
         return true;
     }
 
-    /** Reports that a stream which this job has planned before could not be planned, or a run has failed unexpectedly. */
+    /**
+     * Reports that a stream which this job has planned before could not be planned, or a run has failed unexpectedly.
+     */
     default void onFailure(StreamId stream, Exception failure) {}
 
     /** Drops the state of a stream that this job no longer applies to, or that another worker has. */

@@ -132,7 +132,9 @@ final class Rewrites {
                                 < UNCOPIED_BYTES_MAX);
     }
 
-    /** Returns whether the metadata store is unavailable, or the session has ended. A refusal does not pass by itself. */
+    /**
+     * Returns whether the metadata store is unavailable, or the session has ended. A refusal does not pass by itself.
+     */
     static boolean isOutage(Throwable failure) {
         Throwable cause = failure instanceof StreamException.Unavailable ? failure.getCause() : failure;
         return cause == null || (cause instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED);

@@ -20,8 +20,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Follows which streams one worker has for each job. The workers that have a job's feature divide the buckets of streams
- * among them. It reports each stream of a bucket that the worker gains for a job, and all its streams if changes may have been missed. Otherwise it sends no requests.
+ * Follows which streams one worker has for each job. The workers that have a job's feature divide the buckets of
+ * streams among them. It reports each stream of a bucket that the worker gains for a job, and all its streams if
+ * changes may have been missed. Otherwise it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */

@@ -28,7 +28,8 @@ public final class EndProbe {
     }
 
     /**
-     * Starts a fetch, and sometimes a lookup. Either may fail, but must not report a lower end, except for a direct writer.
+     * Starts a fetch, and sometimes a lookup. Either may fail, but must not report a lower end, except for a direct
+     * writer.
      *
      * @param acknowledged the offset after the last record that has been acknowledged so far
      */

@@ -34,7 +34,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         return claim(role, metadata -> true);
     }
 
-    /** Claims the stream as {@link #claim(WriterClaim)} does, but fails with OwnershipLost unless it is {@code wanted}. */
+    /**
+     * Claims the stream as {@link #claim(WriterClaim)} does, but fails with OwnershipLost unless it is {@code wanted}.
+     */
     public Mutation claim(WriterClaim role, Predicate<StreamMetadata> wanted) {
         UnaryOperator<StreamMetadata> claim =
                 current -> ownedBy(current, self).with(next -> next.stored = Leadership.claimed(current, role, self));

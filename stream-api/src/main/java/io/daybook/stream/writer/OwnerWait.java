@@ -35,10 +35,14 @@ final class OwnerWait {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerWait.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    /** How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners. */
+    /**
+     * How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners.
+     */
     private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long a proxy waits for a rename or deletion that has begun. Its claim then makes that command start again. */
+    /**
+     * How long a proxy waits for a rename or deletion that has begun. Its claim then makes that command start again.
+     */
     private static final Duration WITHDRAWAL_TIMEOUT = Duration.ofSeconds(5);
 
     private final StreamMetadataHandle store;

@@ -95,8 +95,8 @@ public final class EndOffsets implements AutoCloseable {
     }
 
     /**
-     * Checks whether an offset is beyond the end of a stream. A consumer gives up such an offset, so no cache takes part:
-     * a cached tail can come from bookies that the writer has replaced. Fails with Deleted or Unavailable.
+     * Checks whether an offset is beyond the end of a stream. A consumer gives up such an offset, so no cache takes
+     * part: a cached tail can come from bookies that the writer has replaced. Fails with Deleted or Unavailable.
      */
     public CompletableFuture<Boolean> isBeyondEnd(LogStream stream, long offset) {
         LogStream uncached = components.namespace().stream(stream.name(), stream.id(), OptionalLong.empty());
@@ -150,7 +150,9 @@ public final class EndOffsets implements AutoCloseable {
         watched.computeIfPresent(stream.id(), (id, watermark) -> watermark.release() ? null : watermark);
     }
 
-    /** Keeps the offsets of a new stream known, because running consumer groups may first ask for them during an outage. */
+    /**
+     * Keeps the offsets of a new stream known, because running consumer groups may first ask for them during an outage.
+     */
     public void expectConsumers(LogStream stream) {
         Watermark watermark = acquire(stream);
         Loop loop = components.loop(stream.id());
@@ -170,8 +172,8 @@ public final class EndOffsets implements AutoCloseable {
     }
 
     /**
-     * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives the
-     * result from its last description. Only the metadata store can describe a stream without an open segment.
+     * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives
+     * the result from its last description. Only the metadata store can describe a stream without an open segment.
      *
      * @param needsEnd whether the result must include all records; otherwise it needs no confirmation during an outage
      */

@@ -23,7 +23,9 @@ enum EndState {
     /** The owning proxy has failed. Acquiring the stream recovers its open segment. */
     OWNER_GONE,
 
-    /** A writer has given up and left a segment open. It is recovered without a claim, because that writer may return. */
+    /**
+     * A writer has given up and left a segment open. It is recovered without a claim, because that writer may return.
+     */
     ABANDONED;
 
     /** How far a description can be trusted, from least to most. */

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Confirm that the description names the current owner. The fetch's {@link OwnerCheck} does that for all streams
- *       together. If it has failed, an {@link EpochCheck} asks the bookies about this stream, or the stream is described
- *       again.
+ *       together. If it has failed, an {@link EpochCheck} asks the bookies about this stream, or the stream is
+ *       described again.
  *   <li>Take the {@linkplain EndState#next next step} for that owner.
  * </ol>
  *

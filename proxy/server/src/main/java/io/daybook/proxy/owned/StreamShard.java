@@ -30,7 +30,9 @@ final class StreamShard {
     // Maximum number of requests that wait for one stream.
     private static final int WAITING_MAX = 10_000;
 
-    /** For how long after its acquisition a stream yields to others, and how long each of its responses is then held. */
+    /**
+     * For how long after its acquisition a stream yields to others, and how long each of its responses is then held.
+     */
     private static final long YIELD_PERIOD_NANOS = 15_000_000_000L;
 
     private static final long HOLD_NANOS = 900_000_000;

@@ -75,7 +75,9 @@ final class WriterOpener {
         });
     }
 
-    /** Returns whether more streams are being opened than there are permits. Those that wait for a server do not count. */
+    /**
+     * Returns whether more streams are being opened than there are permits. Those that wait for a server do not count.
+     */
     boolean hasBacklog() {
         return unfinished.get() > PARALLELISM;
     }

@@ -106,7 +106,8 @@ public final class TopicChange {
     /**
      * Prevents that a table gets a retention limit from the defaults because a request resets that config. If the limit
      * would apply, the request fails. While the retention is suspended, the config keeps its value, because
-     * {@code delete} may return to the cleanup policy, and tools such as MirrorMaker delete every config that is not set.
+     * {@code delete} may return to the cleanup policy, and tools such as MirrorMaker delete every config that is not
+     * set.
      *
      * <p>As in Kafka, the default applies if Kafka clients have set the config, and have chosen the cleanup policy.
      */

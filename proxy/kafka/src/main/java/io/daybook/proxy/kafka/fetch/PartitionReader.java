@@ -465,7 +465,10 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets and the error for the current fetch, given the result of its {@link EndOffsets#confirmOwners}. */
+    /**
+     * Updates the offsets and the error for the current fetch, given the result of its {@link
+     * EndOffsets#confirmOwners}.
+     */
     void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.
