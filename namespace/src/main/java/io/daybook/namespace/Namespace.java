@@ -509,9 +509,8 @@ public interface Namespace extends AutoCloseable {
 
     private static CompletableFuture<Boolean> wasCreated(CompletableFuture<LogStream> creation) {
         return Waiting.unwrapped(creation.thenApply(stream -> true)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
-                        ? CompletableFuture.completedFuture(false)
-                        : CompletableFuture.failedFuture(failure)));
+                .exceptionallyCompose(Futures.on(
+                        StreamException.AlreadyExists.class, exists -> CompletableFuture.completedFuture(false))));
     }
 
     private static <T> CompletableFuture<T> unsupported(String operation) {

@@ -388,6 +388,16 @@ public abstract sealed class StreamException extends DaybookException {
         }
 
         /**
+         * Returns the failure of a request that had no effect.
+         *
+         * @hidden
+         */
+        @Internal
+        public static Unavailable notApplied(String message) {
+            return new Unavailable(Outcome.NOT_APPLIED, message, null);
+        }
+
+        /**
          * Returns whether the client reports this failure without retrying, because a retry would not help soon.
          *
          * @hidden

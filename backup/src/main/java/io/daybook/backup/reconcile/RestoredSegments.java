@@ -55,6 +55,8 @@ final class RestoredSegments {
                 state.maxEventTime(),
                 (found == null ? Lineage.ORIGINAL : found.lineage())
                         .withLedgerCreatedMillis(
-                                before == null ? 0 : before.lineage().ledgerCreatedMillis()));
+                                before == null ? 0 : before.lineage().ledgerCreatedMillis()),
+                null,
+                false);
     }
 }

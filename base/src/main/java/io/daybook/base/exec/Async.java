@@ -37,6 +37,14 @@ public final class Async {
         return result;
     }
 
+    /** Runs {@code task} on {@code loop} as {@link #on} does. If the loop has ended, only the promise fails. */
+    public static Promise<Void> run(Loop loop, Runnable task) {
+        return on(loop, () -> {
+            task.run();
+            return loop.completed(null);
+        });
+    }
+
     /**
      * Runs {@code step} for each item, in iteration order, with at most {@code parallelism} steps in flight.
      *

@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -7,6 +8,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +30,23 @@ public final class Futures {
             cause = cause.getCause();
         }
         return cause;
+    }
+
+    /**
+     * Returns a function for {@link CompletableFuture#exceptionallyCompose} that works like
+     * {@link Promise#recoverWith}: it continues with {@code fallback} if the unwrapped failure has the given type.
+     */
+    public static <T extends @Nullable Object, E extends Throwable> Function<Throwable, CompletionStage<T>> on(
+            Class<E> type, Function<E, CompletionStage<T>> fallback) {
+        return failure -> type.isInstance(cause(failure))
+                ? fallback.apply(type.cast(cause(failure)))
+                : CompletableFuture.failedFuture(failure);
+    }
+
+    /** Waits for all {@code futures}. Completes with their values in order, or with one of their failures. */
+    public static <T extends @Nullable Object> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
     }
 
     /**

@@ -11,6 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -158,6 +159,12 @@ public class Promise<T> extends LoopFuture<T> {
             Throwable cause = Futures.cause(failure);
             return type.isInstance(cause) ? fallback.apply(type.cast(cause)) : this;
         });
+    }
+
+    /** Continues as {@link #recoverWith} does, after the unwrapped failures that {@code condition} accepts. */
+    public final Promise<T> recoverIf(
+            Predicate<Throwable> condition, Function<Throwable, ? extends CompletionStage<T>> fallback) {
+        return recoverWith(Throwable.class, failure -> condition.test(failure) ? fallback.apply(failure) : this);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.daybook.base.seam;
 
+import io.daybook.base.Internal;
 import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,16 @@ public final class MetaException extends DaybookException {
 
         Kind(Advice advice) {
             this.advice = advice;
+        }
+
+        /**
+         * Returns whether {@code failure} is a {@link MetaException} of this kind.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean matches(Throwable failure) {
+            return failure instanceof MetaException meta && meta.kind == this;
         }
     }
 }

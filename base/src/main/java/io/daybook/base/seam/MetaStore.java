@@ -72,6 +72,11 @@ public interface MetaStore extends AutoCloseable {
      */
     Promise<@Nullable List<String>> children(String path, Loop loop);
 
+    /** Lists the children as {@link #children} does, but completes with an empty list if the node does not exist. */
+    default Promise<List<String>> childrenOrEmpty(String path, Loop loop) {
+        return children(path, loop).thenApply(names -> names == null ? List.of() : names);
+    }
+
     /**
      * Restricts the node at {@code path} and its descendants to clients with this client's credentials. Other
      * authenticated clients may still create unprotected nodes for up to {@link #PROTECTION_HEARD}. Fails with REFUSED,

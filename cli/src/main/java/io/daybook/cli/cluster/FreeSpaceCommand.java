@@ -127,7 +127,7 @@ final class FreeSpaceCommand extends ConnectedCommand {
             for (NamespaceLayout layout :
                     ClusterBinding.namespaces(store, cluster, streamRoot, loop).join()) {
                 StreamNodes streams = new StreamNodes(store, layout, NamespaceConfig.DEFAULT.recordSegmentsMax());
-                garbage.addAll(new GarbageSweep(store, layout, streams, connection.ledgers(), remembersDeletions, loop)
+                garbage.addAll(new GarbageSweep(store, streams, connection.ledgers(), remembersDeletions, loop)
                         .run(delete, () -> progress.step(1))
                         .join());
             }

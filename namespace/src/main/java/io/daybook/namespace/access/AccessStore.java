@@ -1,7 +1,6 @@
 package io.daybook.namespace.access;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
@@ -15,8 +14,9 @@ import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.stream.StreamException;
+import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.proto.AccessRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -207,11 +207,7 @@ public final class AccessStore {
     }
 
     private static AccessRecord parse(MetaStore.@Nullable Node node) {
-        try {
-            return node == null ? AccessRecord.getDefaultInstance() : AccessRecord.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new StreamException.Corrupt("cannot parse the stored access rules", malformed);
-        }
+        return NodeContent.parse(AccessRecord.parser(), node, "the stored access rules");
     }
 
     private Promise<StreamRules> change(Consumer<AccessRecord.Builder> change) {
@@ -229,10 +225,7 @@ public final class AccessStore {
                         BACKOFF,
                         MetaException.class::isInstance,
                         () -> tryUpdate(change))
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.UNKNOWN, "cannot change the access rules: " + failure.getMessage(), failure);
-                });
+                .recover(MetaException.class, Outages.unavailable(Outcome.UNKNOWN, "cannot change the access rules"));
     }
 
     private Promise<AccessRecord> tryUpdate(Consumer<AccessRecord.Builder> change) {

@@ -1,10 +1,8 @@
 package io.daybook.namespace.archive;
 
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.Deadline;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -20,7 +18,6 @@ import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
-import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -36,19 +33,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the archive's loop.
  */
 final class ListedCopies {
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int PARALLELISM = 8;
     private static final int SEGMENTS_PER_WRITE = 1_000;
 
-    private final MetaStore store;
-    private final NamespaceLayout layout;
     private final StreamNodes streams;
     private final NamespaceFeatures features;
     private final Loop loop;
 
     ListedCopies(MetaStore store, NamespaceLayout layout, Loop loop) {
-        this.store = store;
-        this.layout = layout;
         this.streams = new StreamNodes(store, layout);
         this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
@@ -151,8 +143,7 @@ final class ListedCopies {
     }
 
     private Promise<StreamMetadata> change(StreamId stream, Mutation mutation) {
-        return new StreamMetadataHandle(streams, stream, loop)
-                .change(mutation, Deadline.after(loop.clock(), METADATA_TIMEOUT), () -> true);
+        return new StreamMetadataHandle(streams, stream, loop).change(mutation);
     }
 
     private static boolean isCompared(StreamMetadata stream) {
@@ -162,23 +153,13 @@ final class ListedCopies {
     }
 
     private Promise<Void> forEachStream(Function<StreamMetadata, Promise<Void>> action) {
-        return children(layout.streams())
-                .thenCompose(buckets -> Async.forEach(
-                        loop,
-                        buckets,
-                        PARALLELISM,
-                        bucket -> children(layout.streams() + "/" + bucket)
-                                .thenCompose(ids -> Async.forEach(
-                                        loop,
-                                        ids,
-                                        1,
-                                        id -> streams.readLinearizable(StreamId.parse(id), loop)
-                                                .thenCompose(found -> found != null && isCompared(found.value())
-                                                        ? action.apply(found.value())
-                                                        : loop.completed(null))))));
-    }
-
-    private Promise<List<String>> children(String path) {
-        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
+        return streams.forEachWhile(
+                loop,
+                PARALLELISM,
+                () -> true,
+                id -> streams.readLinearizable(id, loop)
+                        .thenCompose(found -> found != null && isCompared(found.value())
+                                ? action.apply(found.value())
+                                : loop.completed(null)));
     }
 }

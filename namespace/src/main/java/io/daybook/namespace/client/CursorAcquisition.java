@@ -1,18 +1,14 @@
 package io.daybook.namespace.client;
 
 import io.daybook.base.config.Durations;
-import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Retry;
-import io.daybook.base.seam.MetaException;
-import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.metadata.MetadataRetry;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.time.Duration;
@@ -30,8 +26,6 @@ import org.slf4j.LoggerFactory;
  */
 final class CursorAcquisition {
     private static final Logger LOG = LoggerFactory.getLogger(CursorAcquisition.class);
-    static final Duration TIMEOUT = Duration.ofSeconds(30);
-    static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
     /** The condition under which the cursor is acquired. */
     sealed interface Mode {}
@@ -100,18 +94,7 @@ final class CursorAcquisition {
 
     /** Makes one attempt, retrying while the metadata store fails, and schedules the next if the cursor is held. */
     private void poll() {
-        Retry.until(
-                        loop,
-                        Deadline.after(loop.clock(), TIMEOUT),
-                        BACKOFF,
-                        MetaException.class::isInstance,
-                        this::attempt)
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.UNKNOWN,
-                            "cannot acquire cursor '%s': %s".formatted(name, failure.getMessage()),
-                            failure);
-                })
+        MetadataRetry.change(loop, "acquire cursor '%s'".formatted(name), this::attempt)
                 .onComplete(done -> pollLater(), result::completeExceptionally);
     }
 

@@ -2,11 +2,11 @@ package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
+import io.daybook.namespace.metadata.MetadataRetry;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -62,18 +62,7 @@ final class CursorMove {
     }
 
     private void poll() {
-        Retry.until(
-                        loop,
-                        Deadline.after(loop.clock(), CursorAcquisition.TIMEOUT),
-                        CursorAcquisition.BACKOFF,
-                        MetaException.class::isInstance,
-                        this::attempt)
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.UNKNOWN,
-                            "cannot write cursor '%s': %s".formatted(request.cursor(), failure.getMessage()),
-                            failure);
-                })
+        MetadataRetry.change(loop, "write cursor '%s'".formatted(request.cursor()), this::attempt)
                 .onComplete(done -> pollLater(), result::completeExceptionally);
     }
 

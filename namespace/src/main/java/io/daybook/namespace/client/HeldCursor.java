@@ -269,7 +269,7 @@ final class HeldCursor implements StreamCursor {
                         loop,
                         Deadline.after(loop.clock(), WRITE_TIMEOUT),
                         (failures, failure) -> isConflict(failure) ? Duration.ZERO : RETRY_BACKOFF,
-                        HeldCursor::isRetryable,
+                        MetaException.class::isInstance,
                         () -> attemptWrite(next))
                 .onComplete(
                         nextVersion -> onWritten(next, nextVersion, callers),
@@ -293,13 +293,8 @@ final class HeldCursor implements StreamCursor {
         return readIfHeld().thenCompose(found -> nodes.replace(stream, name, next, found.version(), loop));
     }
 
-    private static boolean isRetryable(Throwable failure) {
-        return failure instanceof MetaException;
-    }
-
     static boolean isConflict(Throwable failure) {
-        return failure instanceof MetaException meta
-                && (meta.kind() == MetaException.Kind.BAD_VERSION || meta.kind() == MetaException.Kind.NO_NODE);
+        return MetaException.Kind.BAD_VERSION.matches(failure) || MetaException.Kind.NO_NODE.matches(failure);
     }
 
     private void onWritten(CursorRecord next, CursorNodes.Version nextVersion, List<Promise<Void>> callers) {

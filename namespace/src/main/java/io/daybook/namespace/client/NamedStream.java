@@ -1,13 +1,9 @@
 package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Retry;
-import io.daybook.base.seam.MetaException;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
@@ -38,6 +34,7 @@ import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
+import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamAccess;
@@ -94,18 +91,6 @@ record NamedStream(
     private static final Logger LOG = LoggerFactory.getLogger(NamedStream.class);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration CLOCK_TIMEOUT = Duration.ofSeconds(30);
-    private static final Backoff CLOCK_BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
-
-    NamedStream(
-            NamespaceComponents components,
-            NamespaceLifecycle lifecycle,
-            String name,
-            StreamId id,
-            OptionalLong nameVersion) {
-        this(components, lifecycle, name, id, nameVersion, null);
-    }
-
     @Override
     public CompletableFuture<StreamInfo> describe() {
         return lifecycle.callOn(
@@ -146,9 +131,10 @@ record NamedStream(
     private CompletableFuture<StreamWriter> resumeWriter(WriterOptions options, WriterClaim claim) {
         Promise<Void> backoff = Async.delay(loop(), RESUME_BACKOFF);
         return newWriter(options, claim)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Unavailable
-                        ? backoff.thenCompose(elapsed -> CompletableFuture.<StreamWriter>failedFuture(failure))
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.on(
+                        StreamException.Unavailable.class,
+                        failure ->
+                                backoff.thenCompose(elapsed -> CompletableFuture.<StreamWriter>failedFuture(failure))));
     }
 
     @Override
@@ -241,10 +227,9 @@ record NamedStream(
     public CompletableFuture<List<CursorInfo>> cursors() {
         return lifecycle.call(() -> directory()
                 .metadata(id)
-                .thenCompose(exists -> MetadataRetry.run(
+                .thenCompose(exists -> MetadataRetry.read(
                         loop(),
                         "list the cursors of " + this,
-                        Outcome.NOT_APPLIED,
                         () -> components.cursors().list(id, loop())))
                 .thenApply(all -> all.entrySet().stream()
                         .map(each -> info(each.getKey(), each.getValue()))
@@ -514,10 +499,9 @@ record NamedStream(
     }
 
     private Promise<CursorNodes.@Nullable Stored> readCursor(StreamName cursor, Loop caller) {
-        return MetadataRetry.<CursorNodes.@Nullable Stored>run(
+        return MetadataRetry.<CursorNodes.@Nullable Stored>read(
                 caller,
                 "read cursor '%s' of %s".formatted(cursor, this),
-                Outcome.NOT_APPLIED,
                 () -> components.cursors().read(id, cursor, caller));
     }
 
@@ -531,19 +515,7 @@ record NamedStream(
      * these comparisons, so a process that only reads never makes them.
      */
     private Promise<Void> checkClock() {
-        ClusterClock clock = components.clock();
-        return Retry.until(
-                        loop(),
-                        Deadline.after(clock, CLOCK_TIMEOUT),
-                        CLOCK_BACKOFF,
-                        MetaException.class::isInstance,
-                        clock::ready)
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.NOT_APPLIED,
-                            "cannot read the clock of the metadata store: " + failure.getMessage(),
-                            failure);
-                })
+        return MetadataRetry.read(loop(), "read the clock of the metadata store", components.clock()::ready)
                 .recover(RejectedExecutionException.class, stopped -> {
                     throw NamespaceLifecycle.closedFailure(Outcome.NOT_APPLIED);
                 });
@@ -552,13 +524,11 @@ record NamedStream(
     /** Fences the open ledgers of a deleted stream, so that the bookies reject further appends by its last owner. */
     Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
         return NameRelease.fenceAll(deleted, components.ledgers(), FENCE_TIMEOUT, loop())
-                .recover(Exception.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.UNKNOWN,
-                            "stream %s is deleted, but its open segment could not be fenced: %s"
-                                    .formatted(name, failure.getMessage()),
-                            failure);
-                })
+                .recover(
+                        Exception.class,
+                        Outages.unavailable(
+                                Outcome.UNKNOWN,
+                                "stream %s is deleted, but its open segment could not be fenced".formatted(name)))
                 .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of(), OptionalLong.empty())));
     }
 

@@ -190,22 +190,16 @@ public final class Namespaces {
         Loop loop = cluster.loops().of(0);
         return SameClusterStore.openForStreams(cluster.store(), cluster.uri(), loop, ledgers.metrics())
                 .thenCompose(store -> layout(config, store, ledgers, loop)
-                        .thenApply(layout -> janitor(config, layout, store, ledgers, loop)));
-    }
-
-    private static Janitor janitor(
-            NamespaceConfig config, NamespaceLayout layout, MetaStore store, LedgerClient ledgers, Loop loop) {
-        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
-        return new Janitor(
-                store,
-                layout,
-                streamNodes,
-                ledgers,
-                JanitorConfig.of(config.writer()),
-                config.archive(),
-                config.address(),
-                new SecureEntropy(),
-                loop);
+                        .thenApply(layout -> new Janitor(
+                                store,
+                                layout,
+                                new StreamNodes(store, layout, config.recordSegmentsMax()),
+                                ledgers,
+                                JanitorConfig.of(config.writer()),
+                                config.archive(),
+                                config.address(),
+                                new SecureEntropy(),
+                                loop)));
     }
 
     /**

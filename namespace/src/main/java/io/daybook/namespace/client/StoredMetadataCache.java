@@ -75,14 +75,12 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
             return lookUp(name, id);
         }
         return snapshot(known)
-                .thenCompose(
+                .<@Nullable View>thenApply(
                         snapshot -> snapshot.tail().metadata().name().equals(name) && !SystemStreams.isSystemName(name)
-                                ? CompletableFuture.<@Nullable View>completedFuture(
-                                        new SnapshotView(handle(name, known), snapshot))
-                                : CompletableFuture.<@Nullable View>completedFuture(null))
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.Deleted
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(failure))
+                                ? new SnapshotView(handle(name, known), snapshot, this)
+                                : null)
+                .exceptionallyCompose(
+                        Futures.on(StreamException.Deleted.class, deleted -> CompletableFuture.completedFuture(null)))
                 .thenCompose(view -> view != null ? CompletableFuture.completedFuture(view) : lookUp(name, id));
     }
 
@@ -110,7 +108,8 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
             if (id != 0 && id != found.id().value()) {
                 throw StreamDirectory.replaced(name);
             }
-            return snapshot(found.id()).thenApply(snapshot -> new SnapshotView(handle(name, found.id()), snapshot));
+            return snapshot(found.id())
+                    .thenApply(snapshot -> new SnapshotView(handle(name, found.id()), snapshot, this));
         });
     }
 
@@ -140,23 +139,10 @@ final class StoredMetadataCache implements MetadataCache, AutoCloseable {
         return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), reads);
     }
 
-    private final class SnapshotView implements View {
-        private final NamedStream stream;
-        private final Snapshot snapshot;
-
-        SnapshotView(NamedStream stream, Snapshot snapshot) {
-            this.stream = stream;
-            this.snapshot = snapshot;
-        }
-
-        @Override
-        public LogStream stream() {
-            return stream;
-        }
-
+    private record SnapshotView(NamedStream stream, Snapshot snapshot, StoredMetadataCache cache) implements View {
         @Override
         public CompletableFuture<View> latest() {
-            return snapshot(stream.id()).thenApply(next -> new SnapshotView(stream, next));
+            return cache.snapshot(stream.id()).thenApply(next -> new SnapshotView(stream, next, cache));
         }
 
         @Override

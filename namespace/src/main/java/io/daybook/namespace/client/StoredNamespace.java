@@ -112,7 +112,7 @@ final class StoredNamespace extends ResolvingNamespace {
 
     @Override
     public LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
-        return new NamedStream(components, lifecycle, name, id, nameVersion);
+        return new NamedStream(components, lifecycle, name, id, nameVersion, null);
     }
 
     @Override
@@ -289,6 +289,6 @@ final class StoredNamespace extends ResolvingNamespace {
     }
 
     private NamedStream handle(String name, StreamId id) {
-        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty());
+        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), null);
     }
 }

@@ -7,6 +7,7 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
+import io.daybook.stream.metadata.Outages;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -42,12 +43,10 @@ record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle li
         return lifecycle.call(() -> components
                 .instances()
                 .isLive(owner, id, components.loop())
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            StreamException.Outcome.NOT_APPLIED,
-                            "cannot read the registration of %s: %s".formatted(owner, failure.getMessage()),
-                            failure);
-                }));
+                .recover(
+                        MetaException.class,
+                        Outages.unavailable(
+                                StreamException.Outcome.NOT_APPLIED, "cannot read the registration of " + owner)));
     }
 
     @Override
@@ -71,6 +70,6 @@ record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle li
     }
 
     private LogStream handle(String name, StreamId id) {
-        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty());
+        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty(), null);
     }
 }

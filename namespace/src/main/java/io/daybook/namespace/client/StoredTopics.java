@@ -127,7 +127,7 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
     }
 
     private CompletableFuture<?> fence(StreamMetadata deleted) {
-        return new NamedStream(components, lifecycle, deleted.name(), deleted.id(), OptionalLong.empty())
+        return new NamedStream(components, lifecycle, deleted.name(), deleted.id(), OptionalLong.empty(), null)
                 .fenceAll(deleted);
     }
 }

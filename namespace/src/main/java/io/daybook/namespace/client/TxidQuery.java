@@ -11,7 +11,6 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.TxidRange;
@@ -132,10 +131,8 @@ final class TxidQuery {
     }
 
     private static StreamException unavailable(Tail tail) {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
+        return StreamException.Unavailable.notApplied(
                 "cannot find the txids of stream %s: the bookies or the archive do not return its records"
-                        .formatted(tail.metadata().name()),
-                null);
+                        .formatted(tail.metadata().name()));
     }
 }

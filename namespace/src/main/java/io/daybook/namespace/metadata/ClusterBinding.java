@@ -13,6 +13,7 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.metadata.Outages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -106,12 +107,11 @@ public final class ClusterBinding {
                         loop,
                         List.of(streamRoot, separateRoot(streamRoot, id)),
                         1,
-                        root -> store.children(root, loop)
-                                .thenApply(names -> (names == null ? List.<String>of() : names)
-                                        .stream()
-                                                .filter(name -> !name.startsWith("."))
-                                                .map(name -> NamespaceLayout.of(root, name))
-                                                .toList())
+                        root -> store.childrenOrEmpty(root, loop)
+                                .thenApply(names -> names.stream()
+                                        .filter(name -> !name.startsWith("."))
+                                        .map(name -> NamespaceLayout.of(root, name))
+                                        .toList())
                                 .thenCompose(layouts -> Async.forEach(
                                         loop,
                                         layouts,
@@ -179,8 +179,8 @@ public final class ClusterBinding {
     }
 
     private Promise<Verdict> determineOwner() {
-        return store.children(primaryLayout.root(), loop).thenCompose(children -> {
-            if (children == null || children.stream().noneMatch(CONTENT_NODES::contains)) {
+        return store.childrenOrEmpty(primaryLayout.root(), loop).thenCompose(children -> {
+            if (children.stream().noneMatch(CONTENT_NODES::contains)) {
                 return loop.completed(Verdict.OURS);
             }
             return OtherClusters.findAny(store, cluster, streamRoot, loop)
@@ -213,25 +213,23 @@ public final class ClusterBinding {
     /** An attempt fails without a binding if another process has just created the policy. */
     private Promise<Boolean> bind(NamespaceLayout layout, int attemptsLeft) {
         return store.ensure(layout.root(), loop)
-                .thenCompose(created -> store.children(layout.root(), loop))
+                .thenCompose(created -> store.childrenOrEmpty(layout.root(), loop))
                 .thenCompose(children -> {
                     List<Op> creations = new ArrayList<>(List.of(
                             new Op.Create(layout.cluster(), clusterId.getBytes(UTF_8), MetaStore.Mode.PERSISTENT)));
-                    if (children == null || children.isEmpty()) {
+                    if (children.isEmpty()) {
                         creations.add(new Op.Create(
                                 layout.config(), NamespaceFeatures.policyOfNewNamespace(), MetaStore.Mode.PERSISTENT));
                     }
                     return store.multi(creations, loop);
                 })
                 .thenApply(created -> true)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
-                                ? owner(layout)
-                                        .thenCompose(owner -> owner == null && attemptsLeft > 1
-                                                ? bind(layout, attemptsLeft - 1)
-                                                : loop.completed(clusterId.equals(owner)))
-                                : loop.failed(failure));
+                .recoverIf(
+                        MetaException.Kind.NODE_EXISTS::matches,
+                        failure -> owner(layout)
+                                .thenCompose(owner -> owner == null && attemptsLeft > 1
+                                        ? bind(layout, attemptsLeft - 1)
+                                        : loop.completed(clusterId.equals(owner))));
     }
 
     private Promise<@Nullable String> owner(NamespaceLayout layout) {
@@ -241,12 +239,7 @@ public final class ClusterBinding {
 
     private <T> Promise<T> retrying(Supplier<Promise<T>> attempt) {
         String action = "open the namespace at " + primaryLayout.root();
-        return MetadataRetry.run(loop, action, Outcome.NOT_APPLIED, attempt)
-                .recoverWith(
-                        LedgerException.class,
-                        failure -> loop.failed(new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED,
-                                "cannot %s: %s".formatted(action, failure.getMessage()),
-                                failure)));
+        return MetadataRetry.read(loop, action, attempt)
+                .recover(LedgerException.class, Outages.unavailable(Outcome.NOT_APPLIED, "cannot " + action));
     }
 }

@@ -1,6 +1,5 @@
 package io.daybook.namespace.metadata;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -8,7 +7,6 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.namespace.StreamName;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.util.List;
@@ -61,12 +59,7 @@ public final class CursorNodes {
     }
 
     private static CursorRecord parse(StreamId stream, StreamName name, MetaStore.Node node) {
-        try {
-            return CursorRecord.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new StreamException.Corrupt(
-                    "the node of cursor '%s' of stream %s cannot be read".formatted(name, stream), malformed);
-        }
+        return NodeContent.parse(CursorRecord.parser(), node, "the node of cursor '" + name + "' of stream " + stream);
     }
 
     /** Creates a cursor. Fails with NODE_EXISTS if it exists. */
@@ -114,8 +107,8 @@ public final class CursorNodes {
         TreeMap<String, CursorRecord> found = new TreeMap<>();
         // Start with a linearizable read. The plain reads that follow then see at least the state that it saw.
         return store.getLinearizable(layout.cursors(stream), loop)
-                .thenCompose(current -> store.children(layout.cursors(stream), loop))
-                .thenCompose(nodes -> Async.forEach(loop, nodes == null ? List.<String>of() : nodes, 1, child -> {
+                .thenCompose(current -> store.childrenOrEmpty(layout.cursors(stream), loop))
+                .thenCompose(nodes -> Async.forEach(loop, nodes, 1, child -> {
                     StreamName name = StreamName.unescape(child);
                     return store.get(layout.cursor(stream, name), loop).thenAccept(node -> {
                         if (node != null) {

@@ -1,13 +1,11 @@
 package io.daybook.namespace.metadata;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.MetaFailures;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.proto.DutyReport;
 import java.util.List;
 
@@ -22,18 +20,13 @@ public record DutyReports(MetaStore store, NamespaceLayout layout, Loop loop) {
 
     /** Reads the reports of all janitors. Fails with Corrupt if one is malformed. */
     public Promise<List<DutyReport>> read() {
-        return store.children(layout.problems(), loop)
-                .thenCompose(ids -> Async.map(loop, ids == null ? List.<String>of() : ids, PARALLELISM, this::read));
+        return store.childrenOrEmpty(layout.problems(), loop)
+                .thenCompose(ids -> Async.map(loop, ids, PARALLELISM, this::read));
     }
 
     private Promise<DutyReport> read(String id) {
-        return store.get(path(id), loop).thenApply(node -> {
-            try {
-                return node == null ? DutyReport.getDefaultInstance() : DutyReport.parseFrom(node.data());
-            } catch (InvalidProtocolBufferException malformed) {
-                throw new StreamException.Corrupt("cannot parse the node " + path(id), malformed);
-            }
-        });
+        return store.get(path(id), loop)
+                .thenApply(node -> NodeContent.parse(DutyReport.parser(), node, "the node " + path(id)));
     }
 
     /** Stores a report, or deletes its node if it has no problems. The {@code id} must be unique to the session. */

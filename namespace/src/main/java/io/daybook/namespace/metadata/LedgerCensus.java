@@ -23,8 +23,6 @@ final class LedgerCensus {
     private static final String STREAM_KEY = "daybook.stream";
     private static final int PARALLELISM = 32;
 
-    private final MetaStore store;
-    private final NamespaceLayout layout;
     private final StreamNodes streams;
     private final LedgerClient ledgers;
     private final Loop loop;
@@ -41,8 +39,6 @@ final class LedgerCensus {
     record Result(int held, int missing) {}
 
     private LedgerCensus(MetaStore store, NamespaceLayout layout, LedgerClient ledgers, Loop loop) {
-        this.store = store;
-        this.layout = layout;
         this.streams = new StreamNodes(store, layout);
         this.ledgers = ledgers;
         this.loop = loop;
@@ -56,20 +52,9 @@ final class LedgerCensus {
             MetaStore store, NamespaceLayout layout, LedgerClient ledgers, boolean untilFirstHeld, Loop loop) {
         LedgerCensus census = new LedgerCensus(store, layout, ledgers, loop);
         BooleanSupplier proceed = () -> !untilFirstHeld || census.held == 0;
-        return census.children(layout.streams())
-                .thenCompose(buckets -> Async.forEachWhile(
-                        loop,
-                        buckets,
-                        1,
-                        proceed,
-                        bucket -> census.children(layout.streams() + "/" + bucket)
-                                .thenCompose(ids -> Async.forEachWhile(
-                                        loop, ids, PARALLELISM, proceed, id -> census.examine(StreamId.parse(id))))))
+        return census.streams
+                .forEachWhile(loop, PARALLELISM, proceed, census::examine)
                 .thenApply(done -> new Result(census.held, census.missing));
-    }
-
-    private Promise<List<String>> children(String path) {
-        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
     }
 
     private Promise<Void> examine(StreamId id) {

@@ -8,6 +8,7 @@ import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.metadata.Outages;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -21,26 +22,30 @@ public final class MetadataRetry {
     private MetadataRetry() {}
 
     /**
-     * Runs {@code attempt} until it succeeds, fails with a {@link StreamException}, or times out.
+     * Runs {@code attempt} until it succeeds or fails with a {@link StreamException}. Fails with Unavailable after a
+     * timeout, or if the store rejects this client.
      *
      * @param action describes the operation in the error message, after the word "cannot"
-     * @param outcome the outcome to report with Unavailable, after a timeout or if the store rejects this client
      */
-    public static <T extends @Nullable Object> Promise<T> run(
+    public static <T extends @Nullable Object> Promise<T> read(
+            Loop loop, String action, Supplier<? extends CompletionStage<T>> attempt) {
+        return run(loop, action, Outcome.NOT_APPLIED, attempt);
+    }
+
+    /** Retries as {@link #read} does, but reports an unknown outcome with Unavailable. */
+    public static <T extends @Nullable Object> Promise<T> change(
+            Loop loop, String action, Supplier<? extends CompletionStage<T>> attempt) {
+        return run(loop, action, Outcome.UNKNOWN, attempt);
+    }
+
+    private static <T extends @Nullable Object> Promise<T> run(
             Loop loop, String action, Outcome outcome, Supplier<? extends CompletionStage<T>> attempt) {
         return Retry.<T>until(
                         loop,
                         Deadline.after(loop.clock(), TIMEOUT),
-                        (failures, failure) -> is(failure, Kind.BAD_VERSION) ? Duration.ZERO : BACKOFF,
-                        failure -> failure instanceof MetaException && !is(failure, Kind.REFUSED),
+                        (failures, failure) -> Kind.BAD_VERSION.matches(failure) ? Duration.ZERO : BACKOFF,
+                        failure -> failure instanceof MetaException && !Kind.REFUSED.matches(failure),
                         attempt)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> loop.failed(new StreamException.Unavailable(
-                                outcome, "cannot %s: %s".formatted(action, failure.getMessage()), failure)));
-    }
-
-    static boolean is(Throwable failure, Kind kind) {
-        return failure instanceof MetaException meta && meta.kind() == kind;
+                .recover(MetaException.class, Outages.unavailable(outcome, "cannot " + action));
     }
 }

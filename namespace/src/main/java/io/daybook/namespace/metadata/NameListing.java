@@ -6,7 +6,6 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequest;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.StreamName;
-import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -67,10 +66,10 @@ public final class NameListing {
     private Promise<Snapshot> read(Snapshot previous) {
         // Start with a linearizable read. The plain reads that follow then see at least the state that it saw.
         return retrying(() -> store.getLinearizable(layout.names(), loop)
-                        .thenCompose(current -> store.children(layout.names(), loop)))
+                        .thenCompose(current -> store.childrenOrEmpty(layout.names(), loop)))
                 .thenCompose(ids -> Async.map(
                         loop,
-                        ids == null ? List.<String>of() : ids,
+                        ids,
                         PARALLELISM,
                         id -> retrying(() -> readBucket(id, previous.buckets().get(id)))))
                 .thenApply(buckets -> merge(buckets, previous));
@@ -83,14 +82,12 @@ public final class NameListing {
             if (previous != null && previous.childrenVersion() == version) {
                 return loop.completed(previous);
             }
-            return store.children(path, loop).thenApply(nodes -> new Bucket(id, version, unescape(nodes)));
+            return store.childrenOrEmpty(path, loop).thenApply(nodes -> new Bucket(id, version, unescape(nodes)));
         });
     }
 
-    private static List<String> unescape(@Nullable List<String> nodes) {
-        return nodes == null
-                ? List.of()
-                : nodes.stream().map(node -> StreamName.unescape(node).value()).toList();
+    private static List<String> unescape(List<String> nodes) {
+        return nodes.stream().map(node -> StreamName.unescape(node).value()).toList();
     }
 
     private static Snapshot merge(List<Bucket> buckets, Snapshot previous) {
@@ -107,7 +104,7 @@ public final class NameListing {
     }
 
     private <T extends @Nullable Object> Promise<T> retrying(Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, "list streams", Outcome.NOT_APPLIED, attempt);
+        return MetadataRetry.read(loop, "list streams", attempt);
     }
 
     private void cache(Snapshot snapshot) {

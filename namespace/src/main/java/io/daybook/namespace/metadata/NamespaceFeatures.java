@@ -2,7 +2,6 @@ package io.daybook.namespace.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -183,9 +182,7 @@ public final class NamespaceFeatures {
                 || (current != null && current.config().archive().enabled())) {
             return loop.completed(null);
         }
-        Promise<Boolean> supported = current == null || StreamFeature.ARCHIVE.isSetIn(current)
-                ? loop.completed(true)
-                : ownerPermits(StreamFeature.ARCHIVE, current);
+        Promise<Boolean> supported = mayStart(StreamFeature.ARCHIVE, current);
         return archiveLocation().thenAcceptBoth(supported, (location, byOwner) -> {
             if (location.getUri().isEmpty()) {
                 throw new StreamException.Unsupported(
@@ -207,9 +204,7 @@ public final class NamespaceFeatures {
                 || (current != null && current.config().compaction().enabled())) {
             return loop.completed(null);
         }
-        Promise<Boolean> supported = current == null || StreamFeature.COMPACTION.isSetIn(current)
-                ? loop.completed(true)
-                : ownerPermits(StreamFeature.COMPACTION, current);
+        Promise<Boolean> supported = mayStart(StreamFeature.COMPACTION, current);
         return store.getLinearizable(layout.config(), loop).thenAcceptBoth(supported, (node, byOwner) -> {
             if (!policy(node).getFeaturesList().contains(StreamFeature.COMPACTION.stored())) {
                 throw new StreamException.Unsupported(
@@ -226,13 +221,17 @@ public final class NamespaceFeatures {
         });
     }
 
+    private Promise<Boolean> mayStart(StreamFeature feature, @Nullable StreamMetadata current) {
+        return current == null || feature.isSetIn(current) ? loop.completed(true) : ownerPermits(feature, current);
+    }
+
     /** Returns the ids of the rewrite workers that have a feature. */
     public Promise<List<String>> workersWith(StreamFeature feature) {
         SortedSet<String> found = new TreeSet<>();
-        return store.children(layout.workers(), loop)
+        return store.childrenOrEmpty(layout.workers(), loop)
                 .thenCompose(ids -> Async.forEach(
                         loop,
-                        ids == null ? List.<String>of() : ids,
+                        ids,
                         PARALLELISM,
                         id -> store.get(layout.workers() + "/" + id, loop).thenAccept(node -> {
                             if (node != null
@@ -250,12 +249,8 @@ public final class NamespaceFeatures {
     }
 
     private <T> Promise<List<T>> readAll(String parent, Parser<T> parser) {
-        return store.children(parent, loop)
-                .thenCompose(names -> Async.map(
-                        loop,
-                        names == null ? List.<String>of() : names,
-                        PARALLELISM,
-                        name -> store.get(parent + "/" + name, loop)))
+        return store.childrenOrEmpty(parent, loop)
+                .thenCompose(names -> Async.map(loop, names, PARALLELISM, name -> store.get(parent + "/" + name, loop)))
                 .thenApply(nodes -> nodes.stream()
                         .filter(Objects::nonNull)
                         .map(node -> parse(parser, node))
@@ -263,14 +258,10 @@ public final class NamespaceFeatures {
     }
 
     private NamespacePolicy policy(MetaStore.@Nullable Node node) {
-        return node == null ? NamespacePolicy.getDefaultInstance() : parse(NamespacePolicy.parser(), node);
+        return parse(NamespacePolicy.parser(), node);
     }
 
-    private <T> T parse(Parser<T> parser, MetaStore.Node node) {
-        try {
-            return parser.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new StreamException.Corrupt("cannot parse a node of the namespace " + layout.root(), malformed);
-        }
+    private <T> T parse(Parser<T> parser, MetaStore.@Nullable Node node) {
+        return NodeContent.parse(parser, node, "a node of the namespace " + layout.root());
     }
 }

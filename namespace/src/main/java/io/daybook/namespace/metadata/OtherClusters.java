@@ -40,11 +40,7 @@ final class OtherClusters {
 
     private Promise<Void> visit(String path, int depth) {
         return store.children(path.isEmpty() ? "/" : path, loop)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == MetaException.Kind.REFUSED
-                                ? loop.completed(null)
-                                : loop.failed(failure))
+                .recoverIf(MetaException.Kind.REFUSED::matches, failure -> loop.completed(null))
                 .thenCompose(children -> {
                     if (children != null && children.contains("INSTANCEID") && children.contains("available")) {
                         found = path;

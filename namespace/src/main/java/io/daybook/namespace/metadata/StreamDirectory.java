@@ -8,7 +8,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequests;
 import io.daybook.base.seam.Entropy;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
@@ -37,7 +36,6 @@ import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -85,9 +83,11 @@ public final class StreamDirectory {
         this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
         this.staleLookups = new SharedRequests<StreamName, MetaStore.@Nullable Node>(
-                name -> read("look up stream '%s'".formatted(name), () -> store.get(layout.name(name), loop)), loop);
+                name -> MetadataRetry.read(
+                        loop, "look up stream '%s'".formatted(name), () -> store.get(layout.name(name), loop)),
+                loop);
         this.lookups = new SharedRequests<StreamName, @Nullable StreamId>(
-                name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
+                name -> MetadataRetry.read(loop, "look up stream '%s'".formatted(name), () -> readName(name)), loop);
     }
 
     /** Resolves a name with a linearizable read. Completes with the id of the stream, or with null if there is none. */
@@ -104,12 +104,14 @@ public final class StreamDirectory {
 
     /** Returns the current metadata of a stream. Fails with Deleted if the stream does not exist. */
     public Promise<StreamMetadata> metadata(StreamId id) {
-        return read("read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));
+        return MetadataRetry.read(
+                loop, "read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));
     }
 
     /** Returns the default configuration of new streams. */
     public Promise<StreamConfig> defaults() {
-        return read("read the default configuration", () -> store.getLinearizable(layout.config(), loop))
+        return MetadataRetry.read(
+                        loop, "read the default configuration", () -> store.getLinearizable(layout.config(), loop))
                 .thenApply(this::policy)
                 .thenApply(policy -> policy.hasDefaults()
                         ? StreamMetadataFormat.config(policy.getDefaults())
@@ -122,7 +124,8 @@ public final class StreamDirectory {
             throw new StreamException.Invalid(
                     "compaction cannot be a default, because it changes what writers and readers must do; turn it on for each stream");
         }
-        return change(
+        return MetadataRetry.change(
+                loop,
                 "set the default configuration",
                 () -> features.checkArchive("new streams", null, next)
                         .thenCompose(checked -> store.ensure(layout.config(), loop))
@@ -141,8 +144,10 @@ public final class StreamDirectory {
 
     /** Creates a stream. Fails with AlreadyExists if the name is in use. */
     public Promise<StreamId> create(StreamName name, StreamConfig config, OptionalLong nameVersion) {
-        return change(
-                "create stream '%s'".formatted(name), new Creation(name, config, guard(name, nameVersion))::attempt);
+        return MetadataRetry.change(
+                loop,
+                "create stream '%s'".formatted(name),
+                new Creation(name, config, guard(name, nameVersion))::attempt);
     }
 
     /**
@@ -154,7 +159,8 @@ public final class StreamDirectory {
      */
     public Promise<StreamMetadata> delete(StreamName name, StreamId id) {
         NameRelease release = trash.newRelease();
-        return change(
+        return MetadataRetry.change(
+                        loop,
                         "delete stream '%s'".formatted(name),
                         () -> store.ensure(layout.trashDirectory(), loop)
                                 .thenCompose(created -> streams.readLinearizable(id, loop))
@@ -194,7 +200,8 @@ public final class StreamDirectory {
     public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
         NameRelease release = trash.newRelease();
-        return change(
+        return MetadataRetry.change(
+                loop,
                 "rename stream '%s'".formatted(name),
                 () -> guard.read()
                         .thenCompose(read -> streams.readLinearizable(id, loop))
@@ -262,9 +269,7 @@ public final class StreamDirectory {
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
         all.add(streams.createNameOp(next, found.value().id()));
         return guard.writeAndRaise(all)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> loop.failed(failure.kind() == Kind.NODE_EXISTS ? alreadyExists(next) : failure));
+                .recoverIf(Kind.NODE_EXISTS::matches, failure -> loop.failed(alreadyExists(next)));
     }
 
     /**
@@ -281,7 +286,8 @@ public final class StreamDirectory {
             StreamConfig next = change.apply(current.config());
             checkChange(name, current.config(), next);
             Mutation mutation = UpkeepMutations.configure(current.config(), next);
-            return change(
+            return MetadataRetry.change(
+                    loop,
                     "configure stream '%s'".formatted(name),
                     () -> guard.read().thenCompose(read -> readLive(id)).thenCompose(found -> {
                         if (mutation.done(found.value())) {
@@ -350,7 +356,8 @@ public final class StreamDirectory {
     /** Deletes a cursor, and completes with whether it existed. */
     public Promise<Boolean> deleteCursor(StreamName name, StreamId id, StreamName cursor, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
-        return change(
+        return MetadataRetry.change(
+                loop,
                 "delete cursor '%s' of stream '%s'".formatted(cursor, name),
                 () -> guard.read()
                         .thenCompose(read -> store.getLinearizable(layout.cursor(id, cursor), loop))
@@ -394,14 +401,6 @@ public final class StreamDirectory {
         return new NameGuard(store, layout, name, nameVersion, loop);
     }
 
-    private <T extends @Nullable Object> Promise<T> read(String action, Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, action, Outcome.NOT_APPLIED, attempt);
-    }
-
-    private <T extends @Nullable Object> Promise<T> change(String action, Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, action, Outcome.UNKNOWN, attempt);
-    }
-
     private Promise<@Nullable StreamId> readName(StreamName name) {
         return store.getLinearizable(layout.name(name), loop).thenApply(node -> parseNameNode(node, name.value()));
     }
@@ -429,17 +428,12 @@ public final class StreamDirectory {
         });
     }
 
-    private static boolean isLive(Versioned<StreamMetadata> found) {
+    static boolean isLive(Versioned<StreamMetadata> found) {
         return found.value().state() != LifeState.DELETING;
     }
 
     private NamespacePolicy policy(MetaStore.@Nullable Node node) {
-        try {
-            return node == null ? NamespacePolicy.getDefaultInstance() : NamespacePolicy.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new StreamException.Corrupt(
-                    "the settings of namespace %s cannot be read".formatted(layout.root()), malformed);
-        }
+        return NodeContent.parse(NamespacePolicy.parser(), node, "the settings of namespace " + layout.root());
     }
 
     /** The creation of one stream, with the state that its retries share. */
@@ -477,17 +471,12 @@ public final class StreamDirectory {
          */
         private Promise<Void> write() {
             return writeNodes()
-                    .recoverWith(
-                            MetaException.class,
-                            failure -> failure.kind() != Kind.NO_NODE
-                                    ? loop.failed(failure)
-                                    : store.ensure(layout.nameBucket(name.bucket()), loop)
-                                            .thenCompose(created -> store.ensure(layout.streamBucket(id), loop))
-                                            .thenCompose(created -> writeNodes()))
-                    .recoverWith(
-                            MetaException.class,
-                            failure ->
-                                    failure.kind() == Kind.NODE_EXISTS ? onCollision(failure) : loop.failed(failure));
+                    .recoverIf(
+                            Kind.NO_NODE::matches,
+                            failure -> store.ensure(layout.nameBucket(name.bucket()), loop)
+                                    .thenCompose(created -> store.ensure(layout.streamBucket(id), loop))
+                                    .thenCompose(created -> writeNodes()))
+                    .recoverIf(Kind.NODE_EXISTS::matches, this::onCollision);
         }
 
         private Promise<Void> writeNodes() {
@@ -496,8 +485,8 @@ public final class StreamDirectory {
             return guard.write(streams.createOps(metadata));
         }
 
-        private Promise<Void> onCollision(MetaException failure) {
-            return readName(name).thenAccept(holder -> {
+        private Promise<Void> onCollision(Throwable failure) {
+            return readName(name).thenCompose(holder -> {
                 if (holder != null && !(guard.inDoubt() && holder.equals(id))) {
                     throw alreadyExists(name);
                 }
@@ -505,7 +494,7 @@ public final class StreamDirectory {
                     // Another stream may have the same id.
                     id = newId();
                 }
-                throw failure;
+                return loop.failed(failure);
             });
         }
 

@@ -31,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,6 +110,17 @@ public final class StreamNodes implements StreamMetadataStore {
     @Override
     public @Nullable Archive archive() {
         return archive;
+    }
+
+    /** Runs {@code step} for the id of every stream, bucket by bucket, under the rules of {@link Async#forEachWhile}. */
+    public Promise<Void> forEachWhile(
+            Loop loop, int parallelism, BooleanSupplier condition, Function<StreamId, Promise<Void>> step) {
+        Function<String, Promise<Void>> visitBucket =
+                bucket -> store.childrenOrEmpty(layout.streams() + "/" + bucket, loop)
+                        .thenCompose(ids -> Async.forEachWhile(
+                                loop, ids, parallelism, condition, id -> step.apply(StreamId.parse(id))));
+        return store.childrenOrEmpty(layout.streams(), loop)
+                .thenCompose(buckets -> Async.forEachWhile(loop, buckets, 1, condition, visitBucket));
     }
 
     @Override

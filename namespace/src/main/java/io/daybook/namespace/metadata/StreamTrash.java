@@ -9,7 +9,6 @@ import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
@@ -73,10 +72,9 @@ public final class StreamTrash {
      */
     public Promise<@Nullable StreamMetadata> addPartition(StreamId id) {
         NameRelease release = newRelease();
-        return MetadataRetry.run(
+        return MetadataRetry.change(
                 loop,
                 "delete stream %s of a deleted topic".formatted(id),
-                Outcome.UNKNOWN,
                 () -> streams.readLinearizable(id, loop).thenCompose(found -> addIfLive(found, release)));
     }
 

@@ -12,7 +12,6 @@ import io.daybook.namespace.StreamName;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
@@ -49,26 +48,22 @@ public final class SystemDirectory {
      * concurrent creation, the next attempt finds the name.
      */
     public Promise<StreamId> findOrCreate(String name, StreamConfig config) {
-        return MetadataRetry.run(
+        return MetadataRetry.change(
                 loop,
                 "create system stream '%s'".formatted(name),
-                Outcome.UNKNOWN,
                 () -> read(name)
                         .thenCompose(id -> id == null ? createUnlessRestoring(name, config) : loop.completed(id)));
     }
 
     /** Completes with the ids of all system streams, by name. */
     public Promise<SortedMap<String, StreamId>> list() {
-        return MetadataRetry.run(loop, "list system streams", Outcome.NOT_APPLIED, () -> {
+        return MetadataRetry.read(loop, "list system streams", () -> {
             SortedMap<String, StreamId> ids = new TreeMap<>();
             // Start with a linearizable read, so that the listing sees at least the same state.
             return store.getLinearizable(layout.systemNames(), loop)
-                    .thenCompose(current -> store.children(layout.systemNames(), loop))
+                    .thenCompose(current -> store.childrenOrEmpty(layout.systemNames(), loop))
                     .thenCompose(nodes -> Async.forEach(
-                            loop,
-                            nodes == null ? List.<String>of() : nodes,
-                            PARALLELISM,
-                            node -> readInto(ids, "." + StreamName.unescape(node))))
+                            loop, nodes, PARALLELISM, node -> readInto(ids, "." + StreamName.unescape(node))))
                     .thenApply(done -> ids);
         });
     }
@@ -119,11 +114,9 @@ public final class SystemDirectory {
         return new RestoreGuard(store)
                 .isReconciling(loop)
                 .thenCompose(reconciling -> reconciling
-                        ? loop.failed(new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED,
+                        ? loop.failed(StreamException.Unavailable.notApplied(
                                 "cannot create system stream '%s' until 'daybook cluster restore' has finished"
-                                        .formatted(name),
-                                null))
+                                        .formatted(name)))
                         : create(name, config));
     }
 

@@ -18,7 +18,6 @@ import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
@@ -93,11 +92,7 @@ public final class TopicDirectory {
 
     /** See {@link Topics#isRestoring}. */
     public Promise<Boolean> isRestoring() {
-        return MetadataRetry.run(
-                loop,
-                "check for a restore",
-                Outcome.NOT_APPLIED,
-                () -> new RestoreGuard(store).isCollectionStopped(loop));
+        return MetadataRetry.read(loop, "check for a restore", () -> new RestoreGuard(store).isCollectionStopped(loop));
     }
 
     /** See {@link Topics#create}. */
@@ -105,10 +100,9 @@ public final class TopicDirectory {
         Topics.checkName(name);
         Topics.checkPartitionCount(partitions);
         boolean wanted = !TopicConfig.UNCOMPRESSED.equals(config.declared().get(TopicConfig.COMPRESSION_TYPE));
-        return MetadataRetry.run(
+        return MetadataRetry.read(
                         loop,
                         "create topic '%s'".formatted(name),
-                        Outcome.NOT_APPLIED,
                         () -> features.checkConfig(name, null, config.stream()).thenCompose(checked -> permitted()))
                 .thenCompose(permitted -> createPartitions(
                         name,
@@ -119,17 +113,13 @@ public final class TopicDirectory {
 
     /** See {@link Topics#permitsCompaction}. */
     public Promise<Boolean> permitsCompaction() {
-        return MetadataRetry.run(
-                loop,
-                "read the features of the namespace",
-                Outcome.NOT_APPLIED,
-                () -> features.isEnabled(StreamFeature.COMPACTION));
+        return MetadataRetry.read(
+                loop, "read the features of the namespace", () -> features.isEnabled(StreamFeature.COMPACTION));
     }
 
     /** See {@link Topics#archiveSupport}. */
     public Promise<ArchiveSupport> archiveSupport() {
-        return MetadataRetry.run(
-                loop, "read the features of the namespace", Outcome.NOT_APPLIED, features::archiveSupport);
+        return MetadataRetry.read(loop, "read the features of the namespace", features::archiveSupport);
     }
 
     /** The features that the namespace permits. */
@@ -161,7 +151,8 @@ public final class TopicDirectory {
         all.add(TopicMetadata.grown(newStream(ids.get(0), name, config), ids.subList(1, partitions)));
         all.addAll(newPartitions(all.get(0), 1, ids.subList(1, partitions)));
         NameGuard guard = new NameGuard(store, layout, new StreamName(name), OptionalLong.empty(), loop);
-        return change(
+        return MetadataRetry.change(
+                        loop,
                         "create topic '%s'".formatted(name),
                         () -> guard.read()
                                 // After a lost response, the id shows whether the transaction was applied.
@@ -175,7 +166,8 @@ public final class TopicDirectory {
         Topics.checkPartitionCount(partitions);
         // Each index keeps its id across attempts, so that an attempt recognizes the work of an earlier one.
         List<StreamId> ids = newIds(partitions);
-        return change(
+        return MetadataRetry.change(
+                loop,
                 "add partitions to topic '%s'".formatted(name),
                 () -> lookups.readFirst(name, id).thenCompose(first -> {
                     List<StreamId> further = TopicMetadata.furtherPartitions(first.value());
@@ -199,11 +191,9 @@ public final class TopicDirectory {
     private Promise<Void> checkNotRestoring(String name) {
         return new RestoreGuard(store).isReconciling(loop).thenAccept(reconciling -> {
             if (reconciling) {
-                throw new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
+                throw StreamException.Unavailable.notApplied(
                         "cannot add partitions to topic '%s' until 'daybook cluster restore' has finished"
-                                .formatted(name),
-                        null);
+                                .formatted(name));
             }
         });
     }
@@ -216,21 +206,17 @@ public final class TopicDirectory {
         int from = TopicMetadata.partition(partitions.get(0));
         return transaction
                 .apply(creations)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NO_NODE
-                                ? createParents(partitions).thenCompose(created -> transaction.apply(creations))
-                                : loop.failed(failure))
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.NODE_EXISTS
-                                ? exists(partitions.get(0).id())
-                                        .thenCompose(createdEarlier -> createdEarlier
-                                                ? loop.<Void>completed(null)
-                                                : vacate(name, from, from + partitions.size()))
-                                        // The next attempt succeeds, or finds the work done.
-                                        .thenCompose(vacant -> loop.failed(failure))
-                                : loop.failed(failure));
+                .recoverIf(
+                        Kind.NO_NODE::matches,
+                        failure -> createParents(partitions).thenCompose(created -> transaction.apply(creations)))
+                .recoverIf(
+                        Kind.NODE_EXISTS::matches,
+                        failure -> exists(partitions.get(0).id())
+                                .thenCompose(createdEarlier -> createdEarlier
+                                        ? loop.<Void>completed(null)
+                                        : vacate(name, from, from + partitions.size()))
+                                // The next attempt succeeds, or finds the work done.
+                                .thenCompose(vacant -> loop.failed(failure)));
     }
 
     /** Finishes the deletion of an earlier topic that still occupies names. Fails if other streams occupy them. */
@@ -284,7 +270,8 @@ public final class TopicDirectory {
 
     /** See {@link Topics#configure}. */
     public Promise<Void> configure(String name, StreamId id, UnaryOperator<TopicConfig> change) {
-        return change(
+        return MetadataRetry.change(
+                loop,
                 "configure topic '%s'".formatted(name),
                 () -> lookups.readAll(name, id)
                         .thenCompose(all -> permitted()
@@ -366,7 +353,7 @@ public final class TopicDirectory {
      * @return a promise of the marked metadata of the partitions, whose open ledgers the caller fences
      */
     public Promise<List<StreamMetadata>> delete(String name, StreamId id) {
-        return change("delete topic '%s'".formatted(name), new Deletion(name, id)::attempt)
+        return MetadataRetry.change(loop, "delete topic '%s'".formatted(name), new Deletion(name, id)::attempt)
                 .thenCompose(first -> {
                     Deletions.LOG.info("deleted a topic on request: stream={} id={}", name, id);
                     return Async.map(loop, TopicMetadata.furtherPartitions(first), PARALLELISM, trash::addPartition)
@@ -411,9 +398,5 @@ public final class TopicDirectory {
                 return loop.failed(failure);
             });
         }
-    }
-
-    private <T extends @Nullable Object> Promise<T> change(String action, Supplier<Promise<T>> attempt) {
-        return MetadataRetry.run(loop, action, Outcome.UNKNOWN, attempt);
     }
 }

@@ -9,10 +9,8 @@ import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.Topics;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.TopicMetadata;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -58,7 +56,7 @@ public final class TopicLookups {
 
     /** See {@link Topics#findFirstPartition}. */
     public Promise<TopicInfo.FirstPartition> findFirstPartition(String name, StreamId id) {
-        return MetadataRetry.run(loop, "look up topic " + name, Outcome.NOT_APPLIED, () -> readFirst(name, id))
+        return MetadataRetry.read(loop, "look up topic " + name, () -> readFirst(name, id))
                 .thenApply(Versioned::value)
                 .thenApply(first -> new TopicInfo.FirstPartition(
                         TopicConfigFormat.read(first),
@@ -94,16 +92,15 @@ public final class TopicLookups {
         if (index == 0) {
             return loop.failed(new StreamException.AlreadyExists("there is a topic '%s' already".formatted(name)));
         }
-        return MetadataRetry.run(
+        return MetadataRetry.read(
                         loop,
                         "read the metadata of stream " + id,
-                        Outcome.NOT_APPLIED,
                         () -> streams.readLinearizable(id, loop)
                                 .thenCompose(found -> found == null
                                         ? loop.<@Nullable Versioned<StreamMetadata>>completed(null)
                                         : streams.readLinearizable(TopicMetadata.topicId(found.value()), loop)))
                 .thenAccept(first -> {
-                    if (first != null && isLive(first)) {
+                    if (first != null && StreamDirectory.isLive(first)) {
                         throw new StreamException.AlreadyExists(
                                 first.value().name().equals(name)
                                         ? "there is a topic '%s' with a partition %d already".formatted(name, index)
@@ -114,7 +111,7 @@ public final class TopicLookups {
     }
 
     private Promise<TopicInfo> describe(@Nullable String name, StreamId id) {
-        return MetadataRetry.run(loop, "look up topic " + label(name, id), Outcome.NOT_APPLIED, () -> readAll(name, id))
+        return MetadataRetry.read(loop, "look up topic " + label(name, id), () -> readAll(name, id))
                 .thenApply(all -> info(all.stream().map(Versioned::value).toList()));
     }
 
@@ -136,7 +133,7 @@ public final class TopicLookups {
     Promise<Versioned<StreamMetadata>> readFirst(@Nullable String name, StreamId id) {
         return streams.readLinearizable(id, loop).thenApply(found -> {
             if (found == null
-                    || !isLive(found)
+                    || !StreamDirectory.isLive(found)
                     || !Topics.isValidName(found.value().name())
                     || (name != null && !name.equals(found.value().name()))) {
                 throw notFound(label(name, id));
@@ -163,7 +160,7 @@ public final class TopicLookups {
     private Promise<Versioned<StreamMetadata>> readFurther(StreamMetadata first, StreamId partition) {
         // A plain read sees at least the state that the linearizable read of partition 0 saw.
         return streams.read(partition, loop).thenCompose(found -> {
-            if (found != null && isLive(found)) {
+            if (found != null && StreamDirectory.isLive(found)) {
                 return loop.completed(found);
             }
             // Partition 0 is deleted first, so reading it again reports a concurrent deletion as NotFound.
@@ -173,10 +170,6 @@ public final class TopicLookups {
                         null);
             });
         });
-    }
-
-    private static boolean isLive(Versioned<StreamMetadata> found) {
-        return found.value().state() != LifeState.DELETING;
     }
 
     private static String label(@Nullable String name, StreamId id) {

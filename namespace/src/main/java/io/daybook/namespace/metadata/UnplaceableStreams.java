@@ -40,12 +40,10 @@ public final class UnplaceableStreams {
      * Returns some of the streams for which a cluster of this size is still too small, and removes the entries of others.
      */
     public Promise<List<StreamMetadata>> read(int bookies, Loop loop) {
-        return store.children(layout.unplaceable(), loop)
+        return store.childrenOrEmpty(layout.unplaceable(), loop)
                 .thenCompose(ids -> Async.map(
                         loop,
-                        ids == null
-                                ? List.<String>of()
-                                : ids.stream().sorted().limit(CHECKED_MAX).toList(),
+                        ids.stream().sorted().limit(CHECKED_MAX).toList(),
                         CHECKED_MAX,
                         id -> check(id, bookies, loop)))
                 .thenApply(found -> found.stream().flatMap(Optional::stream).toList());

@@ -106,9 +106,9 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     private Promise<Void> refresh() {
         waitsForMissing = false;
         long connection = store.connectionId();
-        return store.children(layout.instances(), loop)
+        return store.childrenOrEmpty(layout.instances(), loop)
                 .thenCompose(listed -> {
-                    TreeSet<String> ids = new TreeSet<>(listed == null ? List.of() : listed);
+                    TreeSet<String> ids = new TreeSet<>(listed);
                     forgetAllExcept(ids);
                     ids.removeAll(ignoredIds);
                     return Async.<String, @Nullable Registration>map(

@@ -1,6 +1,5 @@
 package io.daybook.namespace.ownership;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.config.Release;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
@@ -10,7 +9,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.stream.StreamException;
+import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
@@ -214,10 +213,10 @@ public final class Instances implements Ownership, ProcessRegistry {
     /** Reads the nodes with their instance ids. */
     private static Promise<List<Map.Entry<String, MetaStore.Node>>> nodes(
             MetaStore store, NamespaceLayout layout, Loop loop) {
-        return store.children(layout.instances(), loop)
+        return store.childrenOrEmpty(layout.instances(), loop)
                 .thenCompose(ids -> Async.map(
                         loop,
-                        ids == null ? List.<String>of() : ids,
+                        ids,
                         READ_PARALLELISM,
                         id -> store.get(layout.instance(id), loop)
                                 .thenApply(node -> Optional.ofNullable(node).map(found -> Map.entry(id, found)))))
@@ -239,11 +238,7 @@ public final class Instances implements Ownership, ProcessRegistry {
     }
 
     static InstanceRecord parse(MetaStore.Node node) {
-        try {
-            return InstanceRecord.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException e) {
-            throw new StreamException.Corrupt("cannot parse the registration node of a process", e);
-        }
+        return NodeContent.parse(InstanceRecord.parser(), node, "the registration node of a process");
     }
 
     @Override

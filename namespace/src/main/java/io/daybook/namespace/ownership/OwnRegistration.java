@@ -13,8 +13,8 @@ import io.daybook.base.seam.MetaStore.Session;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -183,11 +183,7 @@ final class OwnRegistration {
                 .thenCompose(
                         ready -> closed ? loop.completed(path) : store.create(path, encode(), Mode.EPHEMERAL, loop))
                 .thenRun(() -> {})
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == MetaException.Kind.NODE_EXISTS
-                                ? keepOrReplace()
-                                : loop.failed(failure))
+                .recoverIf(MetaException.Kind.NODE_EXISTS::matches, failure -> keepOrReplace())
                 .thenRun(() -> registeredSession = session);
     }
 
@@ -213,12 +209,9 @@ final class OwnRegistration {
     <T extends @Nullable Object> Promise<T> retrying(String problem, Duration timeout, Supplier<Promise<T>> attempt) {
         return Retry.<T>until(
                         loop, Deadline.after(loop.clock(), timeout), BACKOFF, OwnRegistration::isRetryable, attempt)
-                .recover(MetaException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.NOT_APPLIED,
-                            "%s at %s: %s".formatted(problem, layout.root(), failure.getMessage()),
-                            failure);
-                });
+                .recover(
+                        MetaException.class,
+                        Outages.unavailable(Outcome.NOT_APPLIED, "%s at %s".formatted(problem, layout.root())));
     }
 
     private static boolean isRetryable(Throwable failure) {

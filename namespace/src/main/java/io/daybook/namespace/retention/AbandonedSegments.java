@@ -2,11 +2,7 @@ package io.daybook.namespace.retention;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
-import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.StreamAccess;
@@ -33,7 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 final class AbandonedSegments {
     private static final Logger LOG = LoggerFactory.getLogger(AbandonedSegments.class);
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration TAIL_TIMEOUT = Duration.ofSeconds(1);
     private static final int SUSPECTS_MAX = 100_000;
 
@@ -47,33 +42,19 @@ final class AbandonedSegments {
 
     private record Suspicion(Observation first, Deadline confirmation) {}
 
-    private final MetaStore store;
-    private final NamespaceLayout layout;
-    private final LedgerClient ledgers;
-    private final JanitorConfig config;
-    private final CheckedClock clock;
+    private final JanitorContext context;
     private final Loop loop;
     private final Map<StreamId, Suspicion> suspects = new LinkedHashMap<>();
 
-    AbandonedSegments(
-            MetaStore store,
-            NamespaceLayout layout,
-            LedgerClient ledgers,
-            JanitorConfig config,
-            CheckedClock clock,
-            Loop loop) {
-        this.store = store;
-        this.layout = layout;
-        this.ledgers = ledgers;
-        this.config = config;
-        this.clock = clock;
-        this.loop = loop;
+    AbandonedSegments(JanitorContext context) {
+        this.context = context;
+        this.loop = context.loop();
     }
 
     /** Returns the streams whose owner had no session at the first check, and that are due for the second check. */
     List<StreamId> dueSuspects() {
         return suspects.entrySet().stream()
-                .filter(suspect -> suspect.getValue().confirmation().expired(clock))
+                .filter(suspect -> suspect.getValue().confirmation().expired(context.clock()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -95,16 +76,25 @@ final class AbandonedSegments {
         return hasSession(owner)
                 .thenCompose(live -> live
                         ? loop.completed(stream)
-                        : TailQuery.run(handle, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
-                            Observation now = new Observation(stream.epoch(), tail.offset(), store.sessionId());
-                            if (suspicion == null || !suspicion.first().equals(now)) {
-                                return suspect(
-                                        stream, new Suspicion(now, Deadline.after(clock, config.ownerAbsence())));
-                            }
-                            return suspicion.confirmation().expired(clock)
-                                    ? evict(handle, stream)
-                                    : suspect(stream, suspicion);
-                        }));
+                        : TailQuery.run(handle, context.ledgers(), loop, TAIL_TIMEOUT)
+                                .thenCompose(tail -> {
+                                    Observation now = new Observation(
+                                            stream.epoch(),
+                                            tail.offset(),
+                                            context.store().sessionId());
+                                    if (suspicion == null || !suspicion.first().equals(now)) {
+                                        return suspect(
+                                                stream,
+                                                new Suspicion(
+                                                        now,
+                                                        Deadline.after(
+                                                                context.clock(),
+                                                                context.config().ownerAbsence())));
+                                    }
+                                    return suspicion.confirmation().expired(context.clock())
+                                            ? evict(handle, stream)
+                                            : suspect(stream, suspicion);
+                                }));
     }
 
     /**
@@ -112,11 +102,12 @@ final class AbandonedSegments {
      * confirmed with a linearizable read.
      */
     private Promise<Boolean> hasSession(StreamOwner owner) {
-        String path = layout.instance(owner.instanceId());
-        return store.get(path, loop)
+        String path = context.layout().instance(owner.instanceId());
+        return context.store()
+                .get(path, loop)
                 .thenCompose(node -> node != null
                         ? loop.completed(true)
-                        : store.getLinearizable(path, loop).thenApply(latest -> latest != null));
+                        : context.store().getLinearizable(path, loop).thenApply(latest -> latest != null));
     }
 
     private Promise<StreamMetadata> suspect(StreamMetadata stream, Suspicion suspicion) {
@@ -127,7 +118,7 @@ final class AbandonedSegments {
     }
 
     private Promise<StreamMetadata> evict(StreamMetadataHandle handle, StreamMetadata stream) {
-        return handle.change(UpkeepMutations.evictOwner(stream), deadline(), () -> true)
+        return handle.change(UpkeepMutations.evictOwner(stream))
                 .thenCompose(
                         evicted -> evicted.owner() == null && !evicted.unended().isEmpty()
                                 ? endSegments(handle, evicted)
@@ -135,8 +126,8 @@ final class AbandonedSegments {
     }
 
     private Promise<StreamMetadata> endSegments(StreamMetadataHandle handle, StreamMetadata stream) {
-        return OwnerlessRecovery.run(stream, ledgers, config.mutations(), clock, loop)
-                .thenCompose(ending -> handle.change(ending, deadline(), () -> true))
+        return OwnerlessRecovery.run(stream, context.ledgers(), context.config().mutations(), context.clock(), loop)
+                .thenCompose(ending -> handle.change(ending))
                 .thenApply(recovered -> {
                     LOG.info(
                             "recovered the open segment of stream {}, whose writer is dead stream={}",
@@ -144,9 +135,5 @@ final class AbandonedSegments {
                             stream.id());
                     return recovered;
                 });
-    }
-
-    private Deadline deadline() {
-        return Deadline.after(clock, METADATA_TIMEOUT);
     }
 }

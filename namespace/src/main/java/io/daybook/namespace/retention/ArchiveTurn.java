@@ -5,10 +5,8 @@ import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreException;
-import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.StreamException;
@@ -59,8 +57,7 @@ final class ArchiveTurn {
     private final Rewrites rewrites;
     private final StreamMetadataHandle handle;
     private final BooleanSupplier wanted;
-    private final CheckedClock clock;
-    private final Entropy entropy;
+    private final JanitorContext context;
     private final Loop loop;
     private final StreamId id;
 
@@ -78,22 +75,19 @@ final class ArchiveTurn {
      * false.
      */
     ArchiveTurn(
-            Archive archive,
+            JanitorContext context,
             Rewrites rewrites,
             StreamMetadataHandle handle,
             ArchivePlan plan,
-            BooleanSupplier wanted,
-            CheckedClock clock,
-            Entropy entropy) {
-        this.archive = archive;
+            BooleanSupplier wanted) {
+        this.archive = context.archive();
         this.rewrites = rewrites;
         this.handle = handle;
         this.plan = plan;
         this.initial = plan;
         this.wanted = wanted;
-        this.clock = clock;
-        this.entropy = entropy;
-        this.loop = archive.loop();
+        this.context = context;
+        this.loop = context.loop();
         this.id = plan.stream().id();
     }
 
@@ -141,7 +135,7 @@ final class ArchiveTurn {
                                 location,
                                 initial.infoDigest(),
                                 initial.cursorsDigest(),
-                                clock.earliestMillis()))
+                                context.clock().earliestMillis()))
                         : change(ArchiveMutations.infoDamaged()));
     }
 
@@ -162,7 +156,7 @@ final class ArchiveTurn {
 
     /** A copy that is not committed stays in the slot, and the next turn cancels it. */
     private Promise<Void> copy(SegmentInfo segment) {
-        String copy = ArchiveFormat.newId(entropy);
+        String copy = ArchiveFormat.newId(context.entropy());
         return change(ArchiveMutations.beginCopy(copy)).thenCompose(begun -> {
             if (!plan.state().getPendingCopy().equals(copy)) {
                 return loop.completed(null);
@@ -191,7 +185,7 @@ final class ArchiveTurn {
     }
 
     private Promise<Void> failUnlessRemoved(SegmentInfo segment, LedgerException failure) {
-        return rewrites.read(handle).thenAccept(latest -> {
+        return handle.read().thenAccept(latest -> {
             update(latest);
             if (plan.toCopy().contains(segment)) {
                 throw new StreamException.ReadStalled(
@@ -229,7 +223,11 @@ final class ArchiveTurn {
                 .thenCompose(intact -> checkLocation()
                         .thenCompose(same -> intact
                                 ? change(ArchiveMutations.evict(
-                                        before, segment, plan.config().mutations(), clock.latestMillis(), location))
+                                        before,
+                                        segment,
+                                        plan.config().mutations(),
+                                        context.clock().latestMillis(),
+                                        location))
                                 : discard(segment)))
                 .thenRun(() -> {
                     if (plan.stream().segments().contains(segment.storedIn(segment.copy(), true))) {
@@ -349,16 +347,17 @@ final class ArchiveTurn {
     }
 
     private long afterGrace() {
-        return clock.latestMillis() + plan.config().readGrace().toMillis();
+        return context.clock().latestMillis() + plan.config().readGrace().toMillis();
     }
 
     private Promise<Void> change(Mutation mutation) {
         return mutation.done(plan.stream())
                 ? loop.completed(null)
-                : rewrites.change(handle, mutation).thenAccept(this::update);
+                : handle.change(mutation).thenAccept(this::update);
     }
 
     private void update(StreamMetadata latest) {
-        plan = new ArchivePlan(latest, plan.cursors(), plan.config(), clock.earliestMillis());
+        plan = new ArchivePlan(
+                latest, plan.cursors(), plan.config(), context.clock().earliestMillis());
     }
 }

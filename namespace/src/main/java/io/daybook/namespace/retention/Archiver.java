@@ -3,14 +3,10 @@ package io.daybook.namespace.retention;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
-import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.metadata.ClusterClock;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -58,39 +54,21 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     private record Backoff(Deadline retry, Deadline report) {}
 
-    private final Archive archive;
+    private final JanitorContext context;
     private final Rewrites rewrites;
-    private final DutyProblems problems;
-    private final CursorNodes cursors;
-    private final JanitorConfig config;
     private final Duration retryDelay;
-    private final ClusterClock clock;
-    private final Entropy entropy;
     private final Loop loop;
     private final Map<StreamId, Backoff> backoffs = new LinkedHashMap<>();
 
     /** Has all archived streams of this worker. The metrics read it from other threads. */
     private final Map<StreamId, Backlog> backlogs = new ConcurrentHashMap<>();
 
-    Archiver(
-            Archive archive,
-            CursorNodes cursors,
-            Rewrites rewrites,
-            DutyProblems problems,
-            JanitorConfig config,
-            Metrics metrics,
-            ClusterClock clock,
-            Entropy entropy,
-            Loop loop) {
-        this.archive = archive;
+    Archiver(JanitorContext context, Rewrites rewrites) {
+        this.context = context;
         this.rewrites = rewrites;
-        this.problems = problems;
-        this.cursors = cursors;
-        this.config = config;
-        this.retryDelay = Collections.min(List.of(config.interval(), RETRY_DELAY_MAX));
-        this.clock = clock;
-        this.entropy = entropy;
-        this.loop = loop;
+        this.retryDelay = Collections.min(List.of(context.config().interval(), RETRY_DELAY_MAX));
+        this.loop = context.loop();
+        Metrics metrics = context.ledgers().metrics();
         metrics.gauge(
                 "daybook.janitor.archive.uncopied.bytes",
                 () -> backlogs.values().stream().mapToLong(Backlog::bytes).sum());
@@ -98,7 +76,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
                 "daybook.janitor.archive.uncopied.seconds",
                 () -> backlogs.values().stream()
                         .filter(backlog -> backlog.bytes() > 0)
-                        .mapToLong(backlog -> (clock.millis() - backlog.sinceMillis()) / 1_000)
+                        .mapToLong(backlog -> (context.clock().millis() - backlog.sinceMillis()) / 1_000)
                         .reduce(0, Math::max));
         metrics.gauge(
                 "daybook.janitor.archive.failing.streams",
@@ -129,24 +107,26 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     @Override
     public Promise<ArchivePlan> plan(StreamMetadata stream) {
-        return cursors.list(stream.id(), loop)
+        return context.cursors()
+                .list(stream.id(), loop)
                 .recover(StreamException.Corrupt.class, damage -> {
                     LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream.id());
                     return new TreeMap<>();
                 })
-                .thenApply(listed -> new ArchivePlan(stream, listed, config, clock.earliestMillis()));
+                .thenApply(listed -> new ArchivePlan(
+                        stream, listed, context.config(), context.clock().earliestMillis()));
     }
 
     @Override
     public void onFailure(StreamId stream, Exception failure) {
-        problems.onFailure(Duty.DUTY_ARCHIVE, stream, "", failure);
+        context.problems().onFailure(Duty.DUTY_ARCHIVE, stream, "", failure);
     }
 
     @Override
     public void forget(StreamId stream) {
         backlogs.remove(stream);
         backoffs.remove(stream);
-        problems.forget(Duty.DUTY_ARCHIVE, stream);
+        context.problems().forget(Duty.DUTY_ARCHIVE, stream);
     }
 
     @Override
@@ -165,11 +145,12 @@ final class Archiver implements RewriteJob<ArchivePlan> {
                         uncopied.stream().mapToLong(SegmentInfo::bytes).sum(),
                         since,
                         !plan.state().getFailure().isEmpty()));
-        problems.onStoredFailure(Duty.DUTY_ARCHIVE, plan.stream(), plan.state().getFailure());
+        context.problems()
+                .onStoredFailure(Duty.DUTY_ARCHIVE, plan.stream(), plan.state().getFailure());
         if (uncopied.isEmpty()) {
-            problems.onCaughtUp(Duty.DUTY_ARCHIVE, id);
+            context.problems().onCaughtUp(Duty.DUTY_ARCHIVE, id);
         } else {
-            problems.onWaiting(Duty.DUTY_ARCHIVE, id, plan.stream().name(), since, OVERDUE_AFTER);
+            context.problems().onWaiting(Duty.DUTY_ARCHIVE, id, plan.stream().name(), since, OVERDUE_AFTER);
         }
         Duration revisit = Duration.ofMillis(plan.nextChangeMillis()).minusMillis(plan.nowMillis());
         // No event reports the end of a restore or a backoff, or the movement of a cursor.
@@ -184,7 +165,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     private long waitingSince(StreamId id) {
         Backlog before = backlogs.get(id);
-        return before == null || before.bytes() == 0 ? clock.millis() : before.sinceMillis();
+        return before == null || before.bytes() == 0 ? context.clock().millis() : before.sinceMillis();
     }
 
     private boolean mayStart(ArchivePlan plan) {
@@ -201,7 +182,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         }
         StreamMetadata stream = plan.stream();
         long startNanos = loop.clock().nanos();
-        return new ArchiveTurn(archive, rewrites, handle, plan, wanted, clock, entropy)
+        return new ArchiveTurn(context, rewrites, handle, plan, wanted)
                 .run()
                 .thenRun(() -> {
                     if (backoffs.remove(stream.id()) != null) {
@@ -237,7 +218,8 @@ final class Archiver implements RewriteJob<ArchivePlan> {
             return loop.completed(null);
         }
         backoffs.put(stream.id(), new Backoff(retry, Deadline.after(loop.clock(), FAILURE_REPORT_INTERVAL)));
-        return rewrites.change(handle, ArchiveMutations.fail(problems.describe(failure), clock.latestMillis()))
+        return handle.change(ArchiveMutations.fail(
+                        context.problems().describe(failure), context.clock().latestMillis()))
                 .thenRun(() -> {});
     }
 }

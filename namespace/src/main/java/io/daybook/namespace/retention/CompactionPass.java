@@ -4,7 +4,6 @@ import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.Entropy;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
@@ -68,21 +67,20 @@ final class CompactionPass {
 
     /** @param handle must refuse changes if a restore may have invalidated {@code plan} */
     CompactionPass(
+            JanitorContext context,
             Rewrites rewrites,
             StreamMetadataHandle handle,
             CompactionPlan plan,
-            long memoryBytes,
-            Entropy entropy,
-            Loop loop) {
+            long memoryBytes) {
         this.rewrites = rewrites;
         this.handle = handle;
         this.plan = plan;
         this.before = plan.stream();
-        this.loop = loop;
+        this.loop = context.loop();
         this.start = plan.cleanOffset();
         this.horizon = before.stored().getCompaction().getHorizon();
         this.mappedEnd = plan.limit();
-        this.newest = new NewestOffsets(start, Math.max(0, mappedEnd - start), memoryBytes, entropy);
+        this.newest = new NewestOffsets(start, Math.max(0, mappedEnd - start), memoryBytes, context.entropy());
         this.nextReport = Deadline.after(loop.clock(), PROGRESS_INTERVAL);
     }
 
@@ -90,14 +88,14 @@ final class CompactionPass {
     Promise<Boolean> run() {
         RewriteScan scan = rewrites.scan(before.id(), this::pace);
         BooleanSupplier hasSpace = () -> mappedEnd == plan.limit();
-        return rewrites.change(handle, CompactionState.beginPass(start, plan.limit()))
+        return handle.change(CompactionState.beginPass(start, plan.limit()))
                 .thenCompose(begun -> Async.forEachWhile(
                         loop,
                         plan.segmentsFrom(start),
                         1,
                         hasSpace,
                         segment -> scan.forEachBatch(before.id(), segment, hasSpace, this::mapKeys)))
-                .thenCompose(mapped -> rewrites.read(handle))
+                .thenCompose(mapped -> handle.read())
                 .thenCompose(latest -> replaceFrom(latest, latest.head()))
                 .recoverWith(
                         StreamException.Closed.class,
@@ -119,7 +117,7 @@ final class CompactionPass {
     private Promise<Boolean> replaceFrom(StreamMetadata stream, long position) {
         List<SegmentInfo> candidates = nextCandidates(stream, position);
         if (candidates.isEmpty()) {
-            return rewrites.change(handle, end(stream)).thenApply(ended -> true);
+            return handle.change(end(stream)).thenApply(ended -> true);
         }
         if (!isWanted(stream)) {
             return loop.completed(false);
@@ -129,7 +127,7 @@ final class CompactionPass {
                 .toList();
         if (!unknown.isEmpty()) {
             return Async.forEach(loop, unknown, 1, this::survey)
-                    .thenCompose(surveyed -> rewrites.read(handle))
+                    .thenCompose(surveyed -> handle.read())
                     .thenCompose(latest -> replaceFrom(latest, position));
         }
         List<SegmentInfo> run = MergePlan.firstToRewrite(
@@ -198,7 +196,7 @@ final class CompactionPass {
                 })
                 .thenCompose(after -> {
                     if (after == null) {
-                        return rewrites.read(handle).thenCompose(latest -> replaceFrom(latest, position));
+                        return handle.read().thenCompose(latest -> replaceFrom(latest, position));
                     }
                     if (!rewriter.isCommittedIn(after)) {
                         return loop.completed(false);
@@ -226,7 +224,7 @@ final class CompactionPass {
                 ? loop.completed(stream)
                 : Async.delay(loop, PROGRESS_INTERVAL)
                         .thenCompose(waited -> rewrites.pace(0))
-                        .thenCompose(open -> rewrites.read(handle))
+                        .thenCompose(open -> handle.read())
                         .thenCompose(latest -> awaitGarbageSpace(latest, position, deadline));
     }
 
@@ -273,7 +271,7 @@ final class CompactionPass {
             return paced;
         }
         nextReport = Deadline.after(loop.clock(), PROGRESS_INTERVAL);
-        return paced.thenCompose(done -> rewrites.read(handle))
+        return paced.thenCompose(done -> handle.read())
                 .thenApply(latest -> {
                     interrupted |= !isWanted(latest);
                     return latest;
@@ -283,7 +281,7 @@ final class CompactionPass {
                                 StreamException.Outcome.NOT_APPLIED, "the stream has changed"))
                         : latest.stored().getCompaction().getRequestedOffset() == 0
                                 ? loop.completed(latest)
-                                : rewrites.change(handle, CompactionState.reportProgress(percent())))
+                                : handle.change(CompactionState.reportProgress(percent())))
                 .thenRun(() -> {});
     }
 

@@ -7,7 +7,6 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.metadata.DutyReports;
-import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.metadata.proto.DutyProblem;
 import io.daybook.stream.metadata.proto.DutyReport;
 import java.time.Duration;
@@ -26,8 +25,7 @@ final class DutyReporter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DutyReporter.class);
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    private final DutyProblems problems;
-    private final MetaStore store;
+    private final JanitorContext context;
     private final DutyReports reports;
     private final String worker;
     private final Runnable retry;
@@ -42,15 +40,14 @@ final class DutyReporter implements AutoCloseable {
     private @Nullable List<DutyProblem> published = List.of();
 
     /** @param retry repeats the failed work soon */
-    DutyReporter(
-            DutyProblems problems, MetaStore store, NamespaceLayout layout, String worker, Runnable retry, Loop loop) {
-        this.problems = problems;
-        this.store = store;
-        this.reports = new DutyReports(store, layout, loop);
+    DutyReporter(JanitorContext context, String worker, Runnable retry) {
+        this.context = context;
+        this.reports = new DutyReports(context.store(), context.layout(), context.loop());
         this.worker = worker;
         this.retry = retry;
-        this.loop = loop;
-        this.rounds = new PeriodicTask(loop, "the report of problems in " + layout.root(), INTERVAL, this::runRound);
+        this.loop = context.loop();
+        this.rounds = new PeriodicTask(
+                loop, "the report of problems in " + context.layout().root(), INTERVAL, this::runRound);
     }
 
     void start() {
@@ -63,13 +60,13 @@ final class DutyReporter implements AutoCloseable {
             bookiesChanged = false;
             retry.run();
         }
-        watchBookies(problems.hasFailures());
-        return publish(problems.report());
+        watchBookies(context.problems().hasFailures());
+        return publish(context.problems().report());
     }
 
     private void watchBookies(boolean wanted) {
-        if (wanted && bookieWatch == null && store instanceof SameClusterStore bound) {
-            bookieWatch = new BookieRegistry(store, bound.cluster()).watchWritable(() -> bookiesChanged = true, loop);
+        if (wanted && bookieWatch == null && context.store() instanceof SameClusterStore bound) {
+            bookieWatch = new BookieRegistry(bound, bound.cluster()).watchWritable(() -> bookiesChanged = true, loop);
         } else if (!wanted && bookieWatch != null) {
             bookieWatch.close();
             bookieWatch = null;
@@ -78,7 +75,7 @@ final class DutyReporter implements AutoCloseable {
 
     private Promise<Void> publish(DutyReport report) {
         // The node of an earlier session may still exist for a while, and must not be mistaken for the current one.
-        String current = worker + "-" + Long.toHexString(store.sessionId());
+        String current = worker + "-" + Long.toHexString(context.store().sessionId());
         if (!current.equals(node) && published != null && published.isEmpty()) {
             node = current;
         }

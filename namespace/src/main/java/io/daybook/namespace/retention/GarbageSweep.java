@@ -10,14 +10,13 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
-import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +38,7 @@ public final class GarbageSweep {
     private static final int PARALLELISM = 16;
 
     private final MetaStore store;
-    private final NamespaceLayout layout;
-    private final StreamMetadataStore streams;
+    private final StreamNodes streams;
     private final LedgerClient ledgers;
     private final Predicate<BookieId> remembersDeletions;
     private final Loop loop;
@@ -61,7 +59,6 @@ public final class GarbageSweep {
      * Creates a sweep of one namespace.
      *
      * @param store the metadata store
-     * @param layout the paths of the namespace
      * @param streams the stream metadata of the namespace, in {@code store}
      * @param ledgers the client that deletes the ledgers
      * @param remembersDeletions whether a bookie is known to reject appends to a deleted ledger
@@ -69,13 +66,11 @@ public final class GarbageSweep {
      */
     public GarbageSweep(
             MetaStore store,
-            NamespaceLayout layout,
-            StreamMetadataStore streams,
+            StreamNodes streams,
             LedgerClient ledgers,
             Predicate<BookieId> remembersDeletions,
             Loop loop) {
         this.store = store;
-        this.layout = layout;
         this.streams = streams;
         this.ledgers = ledgers;
         this.remembersDeletions = remembersDeletions;
@@ -94,20 +89,14 @@ public final class GarbageSweep {
                     return new RestoreGuard(store).isRestoring(loop);
                 })
                 .thenCompose(restoring -> restoring && delete
-                        ? loop.<List<String>>failed(
+                        ? loop.<Void>failed(
                                 new StreamException.Invalid(
                                         "no ledger is deleted during a metadata restore; finish it with 'daybook cluster resume-gc'"))
-                        : children(layout.streams()))
-                .thenCompose(buckets -> Async.forEach(
-                        loop,
-                        buckets,
-                        1,
-                        bucket -> children(layout.streams() + "/" + bucket)
-                                .thenCompose(ids -> Async.forEach(
-                                        loop,
-                                        ids,
-                                        PARALLELISM,
-                                        id -> sweep(StreamId.parse(id), delete).thenRun(streamDone)))))
+                        : streams.forEachWhile(
+                                loop,
+                                PARALLELISM,
+                                () -> true,
+                                id -> sweep(id, delete).thenRun(streamDone)))
                 .thenApply(done -> List.copyOf(found));
     }
 
@@ -164,9 +153,5 @@ public final class GarbageSweep {
                         stream.name(),
                         ledger,
                         stream.id()));
-    }
-
-    private Promise<List<String>> children(String path) {
-        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
     }
 }

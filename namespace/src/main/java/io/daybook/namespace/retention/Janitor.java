@@ -1,6 +1,5 @@
 package io.daybook.namespace.retention;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.Internal;
 import io.daybook.base.audit.Deletions;
 import io.daybook.base.config.DataSize;
@@ -16,13 +15,14 @@ import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.StreamTrash;
 import io.daybook.namespace.summary.GroupSource;
@@ -34,7 +34,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -79,12 +78,11 @@ public final class Janitor implements AutoCloseable {
     private static final int ARCHIVE_MEMORY_DIVISOR = 8;
 
     private final MetaStore store;
-    private final StreamNodes streams;
     private final NamespaceLayout layout;
+    private final JanitorContext context;
     private final StreamMaintenance maintenance;
     private final StreamTrash trash;
     private final OrphanAudit orphans;
-    private final Duration auditInterval;
 
     private final Loop loop;
     private final Pacer pacer;
@@ -98,7 +96,6 @@ public final class Janitor implements AutoCloseable {
     private final DutyProblems problems;
     private final DutyReporter reporter;
     private final NamespaceArchiver namespaceArchiver;
-    private final RestoreGuard restore;
 
     private final PeriodicTask audits;
     private @Nullable NamespaceEvents events;
@@ -154,19 +151,21 @@ public final class Janitor implements AutoCloseable {
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
-        this.streams = nodes.withArchive(
+        StreamNodes streams = nodes.withArchive(
                 archive.withMemory(DataSize.bytes(archive.memoryBytes() / ARCHIVE_MEMORY_DIVISOR)),
                 ledgers.metrics(),
                 workerLoop);
-        this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, name, loop);
-        this.problems = maintenance.problems();
+        ClusterClock clock =
+                ClusterClock.create(store, layout.root(), "janitor", loop.clock(), loop, ledgers.metrics());
+        this.problems = new DutyProblems(name, clock);
+        this.context = new JanitorContext(store, layout, streams, ledgers, config, clock, problems, entropy, loop);
+        this.maintenance = new StreamMaintenance(context);
         this.trash = new StreamTrash(store, layout, streams, ledgers, loop);
-        this.restore = new RestoreGuard(store);
-        this.orphans = new OrphanAudit(layout.root(), streams, ledgers, restore, loop);
-        this.auditInterval = config.auditInterval();
+        this.orphans = new OrphanAudit(context);
         this.loop = loop;
         this.pacer = new Pacer(loop);
-        this.audits = new PeriodicTask(loop, "the audit of " + layout.root(), auditInterval, this::auditOrphans);
+        this.audits =
+                new PeriodicTask(loop, "the audit of " + layout.root(), config.auditInterval(), this::auditOrphans);
         this.sweeps = new PeriodicTask(
                 loop,
                 "the sweep of " + layout.root(),
@@ -184,11 +183,9 @@ public final class Janitor implements AutoCloseable {
                 store, layout.leader(), name.getBytes(StandardCharsets.UTF_8), loop, this::onLeadershipChange);
 
         ledgers.metrics().gauge("daybook.janitor.last.backup.seconds", () -> lastBackupSeconds);
-        this.namespaceArchiver = new NamespaceArchiver(
-                store, layout, Objects.requireNonNull(streams.archive()), problems, interval, election::isLeader);
-        this.worker = new RewriteWorker(
-                store, layout, streams, ledgers, config, name, problems, maintenance.clock(), entropy, workerLoop);
-        this.reporter = new DutyReporter(problems, store, layout, worker.id(), this::retryFailed, loop);
+        this.namespaceArchiver = new NamespaceArchiver(context.on(workerLoop), election::isLeader);
+        this.worker = new RewriteWorker(context.on(workerLoop), name);
+        this.reporter = new DutyReporter(context, worker.id(), this::retryFailed);
     }
 
     /** Joins the election, and runs rounds whenever this process is the leader. */
@@ -207,18 +204,17 @@ public final class Janitor implements AutoCloseable {
 
     /** Starts as {@link #start()} does, with other limits for merging and compaction. */
     public void start(RewriteLimits limits) {
-        Async.on(loop, () -> {
+        Async.run(loop, () -> {
             if (isOpen()) {
                 events = new NamespaceEvents(store, layout, false, loop);
                 events.subscribe(new Changes());
                 worker.start(limits, events);
             }
-            return loop.completed(null);
         });
         election.start();
         sweeps.start(Duration.ZERO);
         dueWork.start(Duration.ZERO);
-        audits.start(auditInterval);
+        audits.start(context.config().auditInterval());
         rounds.start(Duration.ZERO);
         urgentWork.start(Duration.ZERO);
         reporter.start();
@@ -251,13 +247,12 @@ public final class Janitor implements AutoCloseable {
         sweeps.close();
         dueWork.close();
         audits.close();
-        Async.on(loop, () -> {
+        Async.run(loop, () -> {
             if (events != null) {
                 events.close();
             }
-            return loop.completed(null);
         });
-        maintenance.clock().close();
+        context.clock().close();
         election.close()
                 .onComplete(
                         done -> {},
@@ -316,7 +311,8 @@ public final class Janitor implements AutoCloseable {
         return forEachStream(due, "maintain", this::maintain)
                 .whenComplete((done, failure) -> problems.onCaughtUp(Duty.DUTY_RETENTION, null))
                 .thenCompose(done -> schedule.hasOpenSegments()
-                        ? children(layout.instances()).thenAccept(live -> schedule.checkOwners(Set.copyOf(live)))
+                        ? store.childrenOrEmpty(layout.instances(), loop)
+                                .thenAccept(live -> schedule.checkOwners(Set.copyOf(live)))
                         : loop.completed(null));
     }
 
@@ -325,7 +321,7 @@ public final class Janitor implements AutoCloseable {
         // this call need not run one too.
         boolean leader = election.isLeader();
         // A standby checks its clock too, so that skew is reported before it takes over.
-        return maintenance.clock().ready().thenCompose(ready -> leader ? runRound() : loop.completed(null));
+        return context.clock().ready().thenCompose(ready -> leader ? runRound() : loop.completed(null));
     }
 
     private Promise<Void> runUrgentWork() {
@@ -357,26 +353,28 @@ public final class Janitor implements AutoCloseable {
      * A round finishes a purge only on its own connection, because a restore can bring back what it has deleted so far.
      */
     private Promise<Void> runRound() {
-        long session = streams.sessionId();
+        long session = context.streams().sessionId();
         long connection = store.connectionId();
         MetaStore pinned = store.inSession(store.sessionId());
-        BooleanSupplier wanted = () -> isOpen() && streams.sessionId() == session && store.connectionId() == connection;
-        return children(layout.trashDirectory())
+        BooleanSupplier wanted =
+                () -> isOpen() && context.streams().sessionId() == session && store.connectionId() == connection;
+        return store.childrenOrEmpty(layout.trashDirectory(), loop)
                 .thenApply(deleted -> {
                     forgetPurgesExcept(deleted);
                     return deleted;
                 })
                 .thenCompose(deleted -> deleted.isEmpty()
                         ? loop.<Void>completed(null)
-                        : restore.unlessRestoring(
-                                () -> forEachStream(
-                                        deleted,
-                                        "purge",
-                                        stream -> purge(stream, pinned, wanted),
-                                        PURGE_PARALLELISM,
-                                        pacer,
-                                        wanted),
-                                loop))
+                        : context.restore()
+                                .unlessRestoring(
+                                        () -> forEachStream(
+                                                deleted,
+                                                "purge",
+                                                stream -> purge(stream, pinned, wanted),
+                                                PURGE_PARALLELISM,
+                                                pacer,
+                                                wanted),
+                                        loop))
                 .thenCompose(done -> readLastBackup());
     }
 
@@ -398,14 +396,14 @@ public final class Janitor implements AutoCloseable {
         scheduleIncomplete = false;
         Pacer pace = new Pacer(loop, slow);
         BooleanSupplier wanted = () -> isOpen() && election.isLeader() && !(slow && scheduleIncomplete);
-        return children(layout.streams())
+        return store.childrenOrEmpty(layout.streams(), loop)
                 .whenComplete((buckets, failure) -> scheduleIncomplete |= failure != null && !slow)
                 .thenCompose(buckets -> Async.forEachWhile(
                         loop,
                         buckets,
                         1,
                         wanted,
-                        bucket -> children(layout.streams() + "/" + bucket)
+                        bucket -> store.childrenOrEmpty(layout.streams() + "/" + bucket, loop)
                                 .recover(MetaException.class, failure -> {
                                     LOG.warn(
                                             "cannot list the streams in bucket {}, retrying in the next round: {}",
@@ -473,7 +471,7 @@ public final class Janitor implements AutoCloseable {
 
     /** Finishes the deletion of the stream's topic, which may have been interrupted, and then purges its ledgers. */
     private Promise<Boolean> purgeLedgers(StreamId stream, Node node, Consumer<Exception> onFailure) {
-        TrashRecord deleted = parseTrash(stream, node);
+        TrashRecord deleted = NodeContent.parse(TrashRecord.parser(), node, "the trash node " + layout.trash(stream));
         // The node has two timestamps: one from the deleting process and one from the metadata store. The later one is
         // used, so that a slow clock cannot shorten the deletion delay.
         long deletedMillis = Math.max(deleted.getDeletedMs(), node.createdMillis());
@@ -488,18 +486,10 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(done -> maintenance.purgeLedgers(stream, deletedMillis, onFailure));
     }
 
-    private TrashRecord parseTrash(StreamId stream, Node node) {
-        try {
-            return TrashRecord.parseFrom(node.data());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new IllegalStateException("trash node " + layout.trash(stream) + " is malformed", malformed);
-        }
-    }
-
     /** Deletes the cursors and the metadata of a stream. */
     private Promise<Void> deleteMetadata(StreamId stream, MetaStore pinned) {
         String cursors = layout.cursors(stream);
-        return children(cursors)
+        return store.childrenOrEmpty(cursors, loop)
                 .thenCompose(names -> Async.forEach(
                         loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor), pinned)))
                 .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors), pinned))
@@ -515,7 +505,7 @@ public final class Janitor implements AutoCloseable {
 
     private Promise<Void> auditOrphans() {
         return election.isLeader()
-                ? restore.unlessRestoring(() -> orphans.audit(this::isOpen), loop)
+                ? context.restore().unlessRestoring(() -> orphans.audit(this::isOpen), loop)
                 : loop.completed(null);
     }
 
@@ -524,10 +514,6 @@ public final class Janitor implements AutoCloseable {
     }
 
     // ---- metadata operations that tolerate a missing node
-
-    private Promise<List<String>> children(String path) {
-        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
-    }
 
     /** Does nothing without the trash node, because a restore in the middle of a purge can bring the stream back. */
     private Promise<Void> deleteIfInTrash(StreamId stream, List<String> paths, MetaStore pinned) {
@@ -540,7 +526,7 @@ public final class Janitor implements AutoCloseable {
     /** Deletes a stream's node and its pages atomically, because the node cannot be read without them. */
     private Promise<Void> deleteWithPages(StreamId stream, MetaStore pinned) {
         String path = layout.stream(stream);
-        return children(path).thenCompose(pages -> {
+        return store.childrenOrEmpty(path, loop).thenCompose(pages -> {
             List<String> paths = new ArrayList<>();
             pages.forEach(page -> paths.add(path + "/" + page));
             paths.add(path);
@@ -549,8 +535,6 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> ignoreMissingNode(Promise<Void> deletion) {
-        return deletion.recoverWith(
-                MetaException.class,
-                failure -> failure.kind() == Kind.NO_NODE ? loop.completed(null) : loop.failed(failure));
+        return deletion.recoverIf(Kind.NO_NODE::matches, failure -> loop.completed(null));
     }
 }

@@ -6,10 +6,6 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Counter;
 import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
-import io.daybook.base.seam.Entropy;
-import io.daybook.ledger.metadata.ClusterClock;
-import io.daybook.namespace.metadata.CursorNodes;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.CompactionState;
@@ -49,12 +45,8 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     private static final Duration OVERDUE_AFTER_MIN = Duration.ofMinutes(15);
 
     private final Rewrites rewrites;
-    private final DutyProblems problems;
-    private final CursorNodes cursors;
-    private final RestoreGuard restore;
+    private final JanitorContext context;
     private final Duration interval;
-    private final ClusterClock clock;
-    private final Entropy entropy;
     private final Loop loop;
     private final Set<StreamId> retriedEarly = new LinkedHashSet<>();
     private final Map<StreamId, Long> uncompactedBytes = new LinkedHashMap<>();
@@ -65,24 +57,12 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     private volatile @Nullable Long oldestDueNanos;
     private long memoryBytes;
 
-    KeyCompactor(
-            CursorNodes cursors,
-            RestoreGuard restore,
-            Rewrites rewrites,
-            DutyProblems problems,
-            Duration interval,
-            Metrics metrics,
-            ClusterClock clock,
-            Entropy entropy,
-            Loop loop) {
+    KeyCompactor(JanitorContext context, Rewrites rewrites) {
         this.rewrites = rewrites;
-        this.problems = problems;
-        this.cursors = cursors;
-        this.restore = restore;
-        this.interval = interval;
-        this.clock = clock;
-        this.entropy = entropy;
-        this.loop = loop;
+        this.context = context;
+        this.interval = context.config().interval();
+        this.loop = context.loop();
+        Metrics metrics = context.ledgers().metrics();
         this.completedPasses = metrics.counter("daybook.janitor.compaction.passes", "outcome", "completed");
         this.failedPasses = metrics.counter("daybook.janitor.compaction.passes", "outcome", "failed");
         this.uncompacted = metrics.gauge("daybook.janitor.compaction.uncompacted.bytes");
@@ -101,7 +81,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
 
     /** Lets the streams whose last pass has failed start another, and returns them. */
     List<StreamId> endBackoffs() {
-        List<StreamId> failing = problems.failing(Duty.DUTY_COMPACTION);
+        List<StreamId> failing = context.problems().failing(Duty.DUTY_COMPACTION);
         retriedEarly.addAll(failing);
         return failing;
     }
@@ -120,14 +100,15 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     @Override
     public Promise<CompactionPlan> plan(StreamMetadata stream) {
         Promise<Long> firstUnread = stream.config().retention().unread()
-                ? cursors.firstUnread(stream.id(), loop)
+                ? context.cursors().firstUnread(stream.id(), loop)
                 : loop.completed(Long.MAX_VALUE);
-        return firstUnread.thenApply(offset -> CompactionPlan.of(stream, clock.earliestMillis(), offset));
+        return firstUnread.thenApply(
+                offset -> CompactionPlan.of(stream, context.clock().earliestMillis(), offset));
     }
 
     @Override
     public void onFailure(StreamId stream, Exception failure) {
-        problems.onFailure(Duty.DUTY_COMPACTION, stream, "", failure);
+        context.problems().onFailure(Duty.DUTY_COMPACTION, stream, "", failure);
     }
 
     @Override
@@ -138,10 +119,13 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         uncompacted.add(bytes - Objects.requireNonNullElse(uncompactedBytes.put(id, bytes), 0L));
         boolean passDue = plan.isPassDue();
         setDue(id, passDue);
-        problems.onStoredFailure(
-                Duty.DUTY_COMPACTION, stream, stream.stored().getCompaction().getFailure());
+        context.problems()
+                .onStoredFailure(
+                        Duty.DUTY_COMPACTION,
+                        stream,
+                        stream.stored().getCompaction().getFailure());
         if (passDue) {
-            problems.onWaiting(Duty.DUTY_COMPACTION, id, stream.name(), 0, overdueAfter(stream));
+            context.problems().onWaiting(Duty.DUTY_COMPACTION, id, stream.name(), 0, overdueAfter(stream));
         }
         Mutation change = dueChange(plan, passDue);
         // No event reports the movement of a cursor, or the end of a restore or a backoff.
@@ -153,7 +137,8 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
                 passDue && mayStart(plan), polls ? Collections.min(List.of(interval, untilChange)) : untilChange);
         return change == null
                 ? loop.completed(next)
-                : restore.unlessRestoring(() -> rewrites.change(handle, change).thenRun(() -> {}), loop)
+                : context.restore()
+                        .unlessRestoring(() -> handle.change(change).thenRun(() -> {}), loop)
                         .thenApply(done -> next);
     }
 
@@ -167,7 +152,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     private @Nullable Mutation dueChange(CompactionPlan plan, boolean passDue) {
         StreamMetadata stream = plan.stream();
         if (plan.isCheckpointDue()) {
-            return CompactionState.advanceCheckpoint(stream, clock.latestMillis());
+            return CompactionState.advanceCheckpoint(stream, context.clock().latestMillis());
         }
         if (plan.isRequestServed()) {
             return CompactionState.endRequest(stream);
@@ -180,7 +165,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         CompactionRecord state = stream.stored().getCompaction();
         boolean backsOff = state.getFailures() > 0
                 && !retriedEarly.contains(stream.id())
-                && Math.abs(clock.latestMillis() - state.getFailedMs())
+                && Math.abs(context.clock().latestMillis() - state.getFailedMs())
                         < interval.toMillis() << Math.min(BACKOFF_DOUBLINGS_MAX, state.getFailures() - 1);
         return rewrites.holdsSlot(stream) || (!backsOff && Rewrites.canStart(stream, MergePlan.SEGMENTS_MAX));
     }
@@ -191,14 +176,14 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         } else {
             dueSinceNanos.remove(stream);
             retriedEarly.remove(stream);
-            problems.onCaughtUp(Duty.DUTY_COMPACTION, stream);
+            context.problems().onCaughtUp(Duty.DUTY_COMPACTION, stream);
         }
         oldestDueNanos = dueSinceNanos.values().stream().findFirst().orElse(null);
     }
 
     @Override
     public void forget(StreamId stream) {
-        problems.forget(Duty.DUTY_COMPACTION, stream);
+        context.problems().forget(Duty.DUTY_COMPACTION, stream);
         uncompacted.add(-Objects.requireNonNullElse(uncompactedBytes.remove(stream), 0L));
         setDue(stream, false);
     }
@@ -210,7 +195,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
             return loop.completed(null);
         }
         retriedEarly.remove(stream.id());
-        return new CompactionPass(rewrites, handle, plan, memoryBytes, entropy, loop)
+        return new CompactionPass(context, rewrites, handle, plan, memoryBytes)
                 .run()
                 .thenAccept(completed -> {
                     if (completed) {
@@ -229,9 +214,10 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
                             stream.name(),
                             reason,
                             stream.id());
-                    return rewrites.change(
-                                    handle,
-                                    CompactionState.failPass(stream, problems.describe(failure), clock.latestMillis()))
+                    return handle.change(CompactionState.failPass(
+                                    stream,
+                                    context.problems().describe(failure),
+                                    context.clock().latestMillis()))
                             .thenRun(() -> {});
                 });
     }

@@ -7,7 +7,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
@@ -19,7 +18,6 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.writer.SegmentLedgers;
 import java.time.Duration;
@@ -45,14 +43,10 @@ import org.slf4j.LoggerFactory;
  */
 final class LedgerCollector {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerCollector.class);
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int TRACKED_LEDGERS_MAX = 100_000;
     private static final Duration EVICTION_INTERVAL = Duration.ofSeconds(30);
 
-    private final StreamMetadataStore store;
-    private final LedgerClient ledgers;
-    private final JanitorConfig settings;
-    private final CheckedClock clock;
+    private final JanitorContext context;
     private final Loop loop;
     private final OpenOptions options;
 
@@ -61,13 +55,9 @@ final class LedgerCollector {
 
     private Deadline nextEviction;
 
-    LedgerCollector(
-            StreamMetadataStore store, LedgerClient ledgers, JanitorConfig settings, CheckedClock clock, Loop loop) {
-        this.store = store;
-        this.ledgers = ledgers;
-        this.settings = settings;
-        this.clock = clock;
-        this.loop = loop;
+    LedgerCollector(JanitorContext context) {
+        this.context = context;
+        this.loop = context.loop();
         this.options = OpenOptions.DEFAULT.withLoop(loop);
         this.nextEviction = Deadline.after(loop.clock(), Duration.ZERO);
     }
@@ -87,8 +77,8 @@ final class LedgerCollector {
         }
         BooleanSupplier sameSession = sameSession();
         // The metadata may be stale, so read it again and delete only what is still garbage.
-        StreamMetadataHandle handle = new StreamMetadataHandle(store, metadata.id(), loop);
-        return handle.read(deadline())
+        StreamMetadataHandle handle = new StreamMetadataHandle(context.streams(), metadata.id(), loop);
+        return handle.read()
                 .thenApply(latest ->
                         due.stream().filter(ledger -> isGarbage(ledger, latest)).toList())
                 .thenCompose(garbage ->
@@ -98,8 +88,8 @@ final class LedgerCollector {
     }
 
     private BooleanSupplier sameSession() {
-        long session = store.sessionId();
-        return () -> session == store.sessionId();
+        long session = context.streams().sessionId();
+        return () -> session == context.streams().sessionId();
     }
 
     private static boolean isGarbage(LedgerId ledger, StreamMetadata metadata) {
@@ -110,7 +100,7 @@ final class LedgerCollector {
     /** Removes deleted ledgers from the garbage list, and completes with the number removed. */
     private Promise<Integer> removeFromMetadata(StreamMetadataHandle handle, Set<LedgerId> deleted) {
         deleted.forEach(firstSeenNanos::remove);
-        return handle.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
+        return handle.change(UpkeepMutations.collected(deleted))
                 .thenApply(updated -> deleted.size())
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> deleted.size());
     }
@@ -125,7 +115,7 @@ final class LedgerCollector {
      */
     Promise<Boolean> purgeLedgers(StreamId stream, long deletedMillis, Consumer<Exception> onFailure) {
         BooleanSupplier sameSession = sameSession();
-        return store.readLinearizable(stream, loop).thenCompose(found -> {
+        return context.streams().readLinearizable(stream, loop).thenCompose(found -> {
             if (found == null) {
                 return loop.completed(true);
             }
@@ -173,7 +163,7 @@ final class LedgerCollector {
                         loop,
                         listed,
                         1,
-                        ledger -> loop.adopt(ledgers.metadata(ledger)).handle((metadata, failure) -> {
+                        ledger -> loop.adopt(context.ledgers().metadata(ledger)).handle((metadata, failure) -> {
                             // After any other failure, assume that the ledger exists. The deletion will then fail too,
                             // and log the failure.
                             if (failure == null || !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
@@ -203,7 +193,8 @@ final class LedgerCollector {
                         garbage,
                         1,
                         sameSession,
-                        ledger -> loop.adopt(SegmentLedgers.delete(ledgers, stream.id(), ledger, options, sameSession))
+                        ledger -> loop.adopt(SegmentLedgers.delete(
+                                        context.ledgers(), stream.id(), ledger, options, sameSession))
                                 .thenRun(() -> {
                                     deleted.add(ledger);
                                     Deletions.LOG.info(
@@ -235,13 +226,14 @@ final class LedgerCollector {
         Duration age = timeSinceFirstSeen(garbage.ledger());
         Duration delay = deletionDelay(garbage.closed());
         boolean leasesExpired =
-                garbage.closed() || age.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
-        boolean timeReached = deletionTimeIsTrusted && garbage.notBeforeMillis() <= clock.earliestMillis();
+                garbage.closed() || age.compareTo(context.config().ownerLease().multipliedBy(2)) >= 0;
+        boolean timeReached = deletionTimeIsTrusted
+                && garbage.notBeforeMillis() <= context.clock().earliestMillis();
         return leasesExpired && (timeReached || age.compareTo(delay) >= 0);
     }
 
     private Duration deletionDelay(boolean closedByWriter) {
-        return closedByWriter ? settings.readGrace() : settings.fencedDeleteDelay();
+        return closedByWriter ? context.config().readGrace() : context.config().fencedDeleteDelay();
     }
 
     /**
@@ -257,16 +249,12 @@ final class LedgerCollector {
         if (firstSeenNanos.size() == TRACKED_LEDGERS_MAX && nextEviction.expired(loop.clock())) {
             // Ledgers that are long overdue have presumably been deleted by another process.
             nextEviction = Deadline.after(loop.clock(), EVICTION_INTERVAL);
-            long ageMaxNanos = 2 * settings.fencedDeleteDelay().toNanos();
+            long ageMaxNanos = 2 * context.config().fencedDeleteDelay().toNanos();
             firstSeenNanos.values().removeIf(seen -> now - seen > ageMaxNanos);
         }
         if (firstSeenNanos.size() < TRACKED_LEDGERS_MAX) {
             firstSeenNanos.put(ledger, now);
         }
         return Duration.ZERO;
-    }
-
-    private Deadline deadline() {
-        return Deadline.after(loop.clock(), METADATA_TIMEOUT);
     }
 }

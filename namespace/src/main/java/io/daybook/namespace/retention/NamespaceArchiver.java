@@ -1,13 +1,9 @@
 package io.daybook.namespace.retention;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaStore;
-import io.daybook.namespace.metadata.NamespaceFeatures;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
+import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.stream.StreamException;
@@ -35,10 +31,8 @@ import org.slf4j.LoggerFactory;
 final class NamespaceArchiver {
     private static final Logger LOG = LoggerFactory.getLogger(NamespaceArchiver.class);
 
-    private final MetaStore store;
-    private final NamespaceLayout layout;
+    private final JanitorContext context;
     private final Archive archive;
-    private final DutyProblems problems;
     private final BooleanSupplier elected;
     private final Loop loop;
     private final PeriodicTask rounds;
@@ -49,20 +43,16 @@ final class NamespaceArchiver {
 
     private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
 
-    NamespaceArchiver(
-            MetaStore store,
-            NamespaceLayout layout,
-            Archive archive,
-            DutyProblems problems,
-            Duration interval,
-            BooleanSupplier elected) {
-        this.store = store;
-        this.layout = layout;
-        this.archive = archive;
-        this.problems = problems;
+    NamespaceArchiver(JanitorContext context, BooleanSupplier elected) {
+        this.context = context;
+        this.archive = context.archive();
         this.elected = elected;
-        this.loop = archive.loop();
-        this.rounds = new PeriodicTask(loop, "archiving the settings of " + layout.root(), interval, this::runRound);
+        this.loop = context.loop();
+        this.rounds = new PeriodicTask(
+                loop,
+                "archiving the settings of " + context.layout().root(),
+                context.config().interval(),
+                this::runRound);
     }
 
     void start(GroupSource source) {
@@ -77,23 +67,23 @@ final class NamespaceArchiver {
     private Promise<Void> runRound() {
         if (!elected.getAsBoolean()) {
             stored = null;
-            problems.forget(Duty.DUTY_ARCHIVE, null);
+            context.problems().forget(Duty.DUTY_ARCHIVE, null);
             return loop.completed(null);
         }
-        return new NamespaceFeatures(store, layout, loop)
+        return context.features()
                 .policy()
                 .thenCompose(policy -> archiveIfWritable(policy).whenComplete((done, failure) -> {
                     if (failure == null) {
-                        problems.onSuccess(Duty.DUTY_ARCHIVE, null);
+                        context.problems().onSuccess(Duty.DUTY_ARCHIVE, null);
                     } else {
-                        problems.onFailure(Duty.DUTY_ARCHIVE, null, "", failure);
+                        context.problems().onFailure(Duty.DUTY_ARCHIVE, null, "", failure);
                     }
                 }));
     }
 
     private Promise<Void> archiveIfWritable(NamespacePolicy policy) {
         return policy.hasArchive() && !policy.getArchive().getReadOnly()
-                ? new RestoreGuard(store)
+                ? context.restore()
                         .unlessRestoring(
                                 () -> readStored(policy.getArchive()).thenCompose(before -> update(before, policy)),
                                 loop)
@@ -152,13 +142,12 @@ final class NamespaceArchiver {
     }
 
     private Promise<AccessRecord> readAccess() {
-        return store.get(layout.access(), loop).thenApply(node -> {
-            try {
-                return node == null ? AccessRecord.getDefaultInstance() : AccessRecord.parseFrom(node.data());
-            } catch (InvalidProtocolBufferException malformed) {
-                throw new StreamException.Corrupt("cannot parse the access rules in " + layout.access(), malformed);
-            }
-        });
+        return context.store()
+                .get(context.layout().access(), loop)
+                .thenApply(node -> NodeContent.parse(
+                        AccessRecord.parser(),
+                        node,
+                        "the access rules in " + context.layout().access()));
     }
 
     /** A proxy without a Kafka port cannot read the groups, and keeps the offsets that another process has written. */

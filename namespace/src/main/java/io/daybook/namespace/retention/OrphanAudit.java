@@ -4,15 +4,12 @@ import io.daybook.base.audit.Deletions;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.writer.SegmentLedgers;
 import io.daybook.stream.writer.SegmentLedgers.Creator;
 import java.util.function.BooleanSupplier;
@@ -32,24 +29,13 @@ import org.slf4j.LoggerFactory;
 final class OrphanAudit {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanAudit.class);
 
-    private final String namespace;
-    private final StreamMetadataStore streams;
-    private final LedgerClient ledgers;
-    private final RestoreGuard restore;
+    private final JanitorContext context;
     private final Loop loop;
     private final OpenOptions options;
 
-    /**
-     * Creates the audit of one namespace.
-     *
-     * @param namespace the path of the namespace, as stored in the metadata of its ledgers
-     */
-    OrphanAudit(String namespace, StreamMetadataStore streams, LedgerClient ledgers, RestoreGuard restore, Loop loop) {
-        this.restore = restore;
-        this.namespace = namespace;
-        this.streams = streams;
-        this.ledgers = ledgers;
-        this.loop = loop;
+    OrphanAudit(JanitorContext context) {
+        this.context = context;
+        this.loop = context.loop();
         this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
@@ -61,17 +47,20 @@ final class OrphanAudit {
      */
     Promise<Void> audit(BooleanSupplier proceed) {
         Pacer pacer = new Pacer(loop, true);
-        return loop.adopt(ledgers.list())
+        return loop.adopt(context.ledgers().list())
                 .thenCompose(all -> Async.forEachWhile(
                         loop, all, 1, proceed, ledger -> auditLedger(ledger).thenCompose(done -> pacer.afterStep())));
     }
 
     private Promise<Void> auditLedger(LedgerId ledger) {
-        return loop.adopt(ledgers.metadata(ledger))
-                .thenCompose(metadata -> isOrphan(ledger, SegmentLedgers.creator(metadata, namespace)))
+        return loop.adopt(context.ledgers().metadata(ledger))
+                .thenCompose(metadata -> isOrphan(
+                        ledger,
+                        SegmentLedgers.creator(metadata, context.layout().root())))
                 // An audit of many ledgers takes hours, so a restore may have begun since its start.
-                .thenCompose(orphan ->
-                        orphan ? restore.unlessRestoring(() -> deleteIfEmpty(ledger), loop) : loop.completed(null))
+                .thenCompose(orphan -> orphan
+                        ? context.restore().unlessRestoring(() -> deleteIfEmpty(ledger), loop)
+                        : loop.completed(null))
                 .recoverWith(Exception.class, failure -> {
                     // A ledger may have been deleted since it was listed.
                     if (!(failure instanceof LedgerException.NoSuchLedger)) {
@@ -89,7 +78,7 @@ final class OrphanAudit {
         if (creator == null) {
             return loop.completed(false);
         }
-        return streams.readLinearizable(creator.stream(), loop).thenApply(found -> {
+        return context.streams().readLinearizable(creator.stream(), loop).thenApply(found -> {
             if (found == null) {
                 return true;
             }
@@ -104,7 +93,7 @@ final class OrphanAudit {
     }
 
     private Promise<Void> deleteIfEmpty(LedgerId ledger) {
-        return loop.adopt(ledgers.openAndRecover(ledger, options)).thenCompose(reader -> {
+        return loop.adopt(context.ledgers().openAndRecover(ledger, options)).thenCompose(reader -> {
             long entries = reader.lastAddConfirmed() + 1;
             reader.close();
             if (entries > 0) {
@@ -114,7 +103,7 @@ final class OrphanAudit {
                         ledger);
                 return loop.completed(null);
             }
-            return loop.adopt(ledgers.delete(ledger, options))
+            return loop.adopt(context.ledgers().delete(ledger, options))
                     .thenRun(() -> Deletions.LOG.info(
                             "deleted an empty ledger, because no stream references it: ledger={}", ledger));
         });

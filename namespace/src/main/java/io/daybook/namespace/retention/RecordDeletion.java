@@ -11,7 +11,6 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.CheckedClock;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;
 import io.daybook.ledger.LedgerException;
@@ -29,6 +28,7 @@ import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamAccess;
@@ -54,7 +54,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RecordDeletion {
     private static final Logger LOG = LoggerFactory.getLogger(RecordDeletion.class);
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration FENCE_TIMEOUT = Duration.ofSeconds(10);
 
     private final StreamNodes streams;
@@ -112,13 +111,12 @@ public final class RecordDeletion {
             Function<StreamMetadata, @Nullable StreamException> condition, StreamId stream, long offset) {
         StreamMetadataHandle handle = new StreamMetadataHandle(
                 streams, stream, (next, version) -> queue.writeAndEnqueue(streams, next, version), loop);
-        return Async.on(loop, () -> handle.read(deadline()))
+        return Async.on(loop, () -> handle.read())
                 .thenApply(before -> {
                     StreamAccess.check(before, Operation.USE_BY_NAME);
                     return before;
                 })
-                .thenCompose(before -> handle.change(
-                                mutations.truncateIf(condition, offset, clock.latestMillis()), deadline(), () -> true)
+                .thenCompose(before -> handle.change(mutations.truncateIf(condition, offset, clock.latestMillis()))
                         .thenAccept(after -> logTruncation(before, after, "truncate command")));
     }
 
@@ -133,7 +131,7 @@ public final class RecordDeletion {
      *     timestamps say
      */
     public Promise<Long> checkTime(StreamId stream, long beforeMillis, long offset, long callerAheadMillis) {
-        return Async.on(loop, () -> new StreamMetadataHandle(streams, stream, loop).read(deadline()))
+        return Async.on(loop, () -> new StreamMetadataHandle(streams, stream, loop).read())
                 .thenCompose(metadata -> checkTime(metadata, beforeMillis, offset, callerAheadMillis));
     }
 
@@ -144,19 +142,17 @@ public final class RecordDeletion {
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
-        return Async.on(loop, () -> handle.read(deadline()))
+        return Async.on(loop, () -> handle.read())
                 .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
                         .thenCompose(checked -> checkMayRead(before, seq))
-                        .thenCompose(checked ->
-                                handle.change(UpkeepMutations.endEpoch(before.epoch(), seq), deadline(), () -> true)))
+                        .thenCompose(checked -> handle.change(UpkeepMutations.endEpoch(before.epoch(), seq))))
                 .thenCompose(unowned -> {
                     Mutation mark = UpkeepMutations.forceClose(seq, clock.latestMillis());
                     // A prepared segment is refused now, because its writer could start it without being fenced.
                     StreamException refusal = mark.refusal(unowned);
                     return refusal != null
                             ? loop.failed(refusal)
-                            : fenceIfOpen(unowned, seq)
-                                    .thenCompose(fenced -> handle.change(mark, deadline(), () -> true));
+                            : fenceIfOpen(unowned, seq).thenCompose(fenced -> handle.change(mark));
                 })
                 .thenAccept(after -> Deletions.LOG.info(
                         "gave up the records of {} of stream {}: force-close command stream={}",
@@ -191,13 +187,11 @@ public final class RecordDeletion {
                                                                 .getEndOffset()
                                                         >= segment.endOffset())
                                         : archive.loop().completed(false))))
-                .recover(ObjectStoreException.class, failure -> {
-                    throw new StreamException.Unavailable(
-                            Outcome.NOT_APPLIED,
-                            "cannot check the copy of segment %d of stream %s: %s"
-                                    .formatted(seq, stream.name(), failure.getMessage()),
-                            failure);
-                })
+                .recover(
+                        ObjectStoreException.class,
+                        Outages.unavailable(
+                                Outcome.NOT_APPLIED,
+                                "cannot check the copy of segment %d of stream %s".formatted(seq, stream.name())))
                 .thenAccept(intact -> {
                     if (intact) {
                         throw new StreamException.Invalid(
@@ -267,8 +261,8 @@ public final class RecordDeletion {
                     "compaction is off for stream %s; turn it on with 'daybook stream config %s --compact'"
                             .formatted(stream.name(), ShellQuoting.quote(stream.name())));
         }
-        Function<String, StreamException> refusal = reason -> new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "cannot compact stream %s: %s".formatted(stream.name(), reason), null);
+        Function<String, StreamException> refusal = reason ->
+                StreamException.Unavailable.notApplied("cannot compact stream %s: %s".formatted(stream.name(), reason));
         if (stream.config().archive().enabled()
                 && !stream.stored().getArchive().getFailure().isEmpty()
                 && ArchiveState.copiedOffset(stream) < tail) {
@@ -286,8 +280,8 @@ public final class RecordDeletion {
                 .recover(MetaException.class, failure -> {
                     throw refusal.apply(String.valueOf(failure.getMessage()));
                 })
-                .thenCompose(checked -> new StreamMetadataHandle(streams, stream.id(), loop)
-                        .change(CompactionState.request(tail), deadline(), () -> true))
+                .thenCompose(checked ->
+                        new StreamMetadataHandle(streams, stream.id(), loop).change(CompactionState.request(tail)))
                 .thenRun(() -> {});
     }
 
@@ -310,13 +304,9 @@ public final class RecordDeletion {
                             .formatted(metadata.name(), Durations.format(Duration.ofSeconds(aheadMillis / 1_000)))));
         }
         return times.limitToOlder(metadata, offset, beforeMillis)
-                .recoverWith(
+                .recover(
                         MetaException.class,
-                        failure -> loop.failed(new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED,
-                                "cannot check the times of stream %s: %s"
-                                        .formatted(metadata.name(), failure.getMessage()),
-                                failure)))
+                        Outages.unavailable(Outcome.NOT_APPLIED, "cannot check the times of stream " + metadata.name()))
                 .thenApply(limit -> {
                     if (limit < offset) {
                         LOG.warn(
@@ -326,9 +316,5 @@ public final class RecordDeletion {
                     }
                     return limit;
                 });
-    }
-
-    private Deadline deadline() {
-        return Deadline.after(clock, METADATA_TIMEOUT);
     }
 }

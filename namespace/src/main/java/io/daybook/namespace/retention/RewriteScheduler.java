@@ -4,17 +4,12 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaStore;
-import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.metadata.NamespaceEvents;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -40,11 +35,9 @@ final class RewriteScheduler {
     private static final Duration RETRY_DELAY_MAX = Duration.ofSeconds(30);
     private static final Duration REVISIT_DELAY_MAX = Duration.ofHours(1);
 
-    private final StreamMetadataStore streams;
+    private final JanitorContext context;
     private final Rewrites rewrites;
-    private final RestoreGuard restore;
     private final Duration interval;
-    private final ClusterClock clock;
     private final Loop loop;
     private final List<Lane<?>> lanes;
     private final WorkerShare share;
@@ -52,29 +45,19 @@ final class RewriteScheduler {
     private final Pacer pacer;
     private final PeriodicTask visits;
 
-    RewriteScheduler(
-            List<RewriteJob<?>> jobs,
-            MetaStore store,
-            NamespaceLayout layout,
-            StreamMetadataStore streams,
-            Rewrites rewrites,
-            Duration interval,
-            ClusterClock clock,
-            Loop loop) {
-        this.streams = streams;
+    RewriteScheduler(JanitorContext context, Rewrites rewrites, List<RewriteJob<?>> jobs) {
+        this.context = context;
         this.rewrites = rewrites;
-        this.restore = new RestoreGuard(store);
-        this.interval = interval;
-        this.clock = clock;
-        this.loop = loop;
-        this.lanes = jobs.stream().<Lane<?>>map(job -> new Lane<>(job, layout)).toList();
+        this.interval = context.config().interval();
+        this.loop = context.loop();
+        this.lanes = jobs.stream().<Lane<?>>map(job -> new Lane<>(job)).toList();
         this.share = new WorkerShare(
-                store, layout, rewrites, jobs.stream().map(RewriteJob::feature).toList(), interval, this::visit, loop);
+                context, rewrites, jobs.stream().map(RewriteJob::feature).toList(), this::visit);
         this.due = new DueStreams(loop.clock());
         this.pacer = new Pacer(loop);
         this.visits = new PeriodicTask(
                 loop,
-                "the planning of background work in " + layout.root(),
+                "the planning of background work in " + context.layout().root(),
                 Collections.min(List.of(interval, VISIT_INTERVAL_MAX)),
                 () -> Async.forEachWhile(loop, due.takeDue(), 1, this::isOpen, this::visit));
     }
@@ -120,7 +103,7 @@ final class RewriteScheduler {
     private Promise<Void> visit(StreamId id) {
         StreamMetadataHandle handle = rewrites.handleInSession(id);
         // A change that this read misses is reported afterwards, and each run starts with a linearizable read.
-        Promise<@Nullable Versioned<StreamMetadata>> read = streams.read(id, loop);
+        Promise<@Nullable Versioned<StreamMetadata>> read = context.streams().read(id, loop);
         return Async.forEach(
                         loop,
                         lanes,
@@ -138,11 +121,12 @@ final class RewriteScheduler {
         private final Set<StreamId> failing = new LinkedHashSet<>();
         private final Set<StreamId> queue = new LinkedHashSet<>();
 
-        Lane(RewriteJob<P> job, NamespaceLayout layout) {
+        Lane(RewriteJob<P> job) {
             this.job = job;
             this.runs = new PeriodicTask(
                     loop,
-                    "the job '%s' in %s".formatted(job.feature().label(), layout.root()),
+                    "the job '%s' in %s"
+                            .formatted(job.feature().label(), context.layout().root()),
                     interval,
                     this::runNext);
         }
@@ -170,7 +154,7 @@ final class RewriteScheduler {
                 return loop.completed(null);
             }
             planned.add(id);
-            return loop.<Void>adopt(clock.ready().thenRun(() -> {}))
+            return loop.<Void>adopt(context.clock().ready().thenRun(() -> {}))
                     .thenCompose(ready -> job.plan(stream))
                     .thenCompose(use);
         }
@@ -187,21 +171,23 @@ final class RewriteScheduler {
         }
 
         private Promise<Void> run(StreamId id) {
-            long session = streams.sessionId();
+            long session = context.streams().sessionId();
             StreamMetadataHandle handle = rewrites.handleInSession(id);
-            BooleanSupplier wanted = () -> streams.sessionId() == session && isOpen() && isAssigned(id);
+            BooleanSupplier wanted = () -> context.streams().sessionId() == session && isOpen() && isAssigned(id);
             // A restore may change the stream until it ends, so the stream is read after the check.
-            return restore.unlessRestoring(
-                    () -> rewrites.read(handle)
-                            .thenCompose(stream -> job.usesRewriteSlot() && rewrites.holdsSlot(stream)
-                                    // The slot is from an attempt that has failed, or that a restore has brought back.
-                                    ? rewrites.cancel(id)
-                                    : withPlan(
-                                            id,
-                                            stream,
-                                            plan -> job.run(handle, plan, wanted)
-                                                    .thenRun(() -> due.add(id, Duration.ZERO)))),
-                    loop);
+            return context.restore()
+                    .unlessRestoring(
+                            () -> handle.read()
+                                    .thenCompose(stream -> job.usesRewriteSlot() && rewrites.holdsSlot(stream)
+                                            // The slot is from an attempt that has failed, or that a restore has
+                                            // brought back.
+                                            ? rewrites.cancel(id)
+                                            : withPlan(
+                                                    id,
+                                                    stream,
+                                                    plan -> job.run(handle, plan, wanted)
+                                                            .thenRun(() -> due.add(id, Duration.ZERO)))),
+                            loop);
         }
 
         @Nullable

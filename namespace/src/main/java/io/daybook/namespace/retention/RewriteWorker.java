@@ -4,25 +4,15 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.Entropy;
-import io.daybook.base.seam.MetaStore;
-import io.daybook.ledger.LedgerClient;
-import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.namespace.MetadataCache;
-import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceEvents;
-import io.daybook.namespace.metadata.NamespaceFeatures;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamFeature;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.WorkerRecord;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,9 +29,7 @@ final class RewriteWorker implements AutoCloseable {
     /** The interval of the work that is not urgent: merging, and checking the registration. */
     private static final int JANITOR_ROUNDS_PER_ROUND = 10;
 
-    private final MetaStore store;
-    private final NamespaceLayout layout;
-    private final StreamMetadataStore streams;
+    private final JanitorContext context;
 
     private final Loop loop;
     private final String id;
@@ -52,61 +40,27 @@ final class RewriteWorker implements AutoCloseable {
     private final LeaderElection registration;
     private final PeriodicTask rounds;
 
-    /** @param clock the janitor's clock, which the caller closes */
-    RewriteWorker(
-            MetaStore store,
-            NamespaceLayout layout,
-            StreamMetadataStore streams,
-            LedgerClient ledgers,
-            JanitorConfig config,
-            String address,
-            DutyProblems problems,
-            ClusterClock clock,
-            Entropy entropy,
-            Loop loop) {
-        this.store = store;
-        this.layout = layout;
-        this.streams = streams;
-        this.loop = loop;
+    RewriteWorker(JanitorContext context, String address) {
+        this.context = context;
+        this.loop = context.loop();
         this.id = "%016x"
                 .formatted(ProducerSequence.idOf(address + " " + loop.clock().nanos()));
-        this.rewrites = new Rewrites(id, layout.root(), streams, ledgers, new RestoreGuard(store), config, clock, loop);
-        Duration roundInterval = config.interval().multipliedBy(JANITOR_ROUNDS_PER_ROUND);
-        CursorNodes cursors = new CursorNodes(store, layout);
-        this.compactor = new KeyCompactor(
-                cursors,
-                new RestoreGuard(store),
-                rewrites,
-                problems,
-                config.interval(),
-                ledgers.metrics(),
-                clock,
-                entropy,
-                loop);
-        this.archiver = new Archiver(
-                Objects.requireNonNull(streams.archive()),
-                cursors,
-                rewrites,
-                problems,
-                config,
-                ledgers.metrics(),
-                clock,
-                entropy,
-                loop);
-        SegmentMerger merger =
-                new SegmentMerger(new NamespaceFeatures(store, layout, loop), rewrites, roundInterval, loop);
-        this.scheduler = new RewriteScheduler(
-                List.of(merger, compactor, archiver), store, layout, streams, rewrites, config.interval(), clock, loop);
+        this.rewrites = new Rewrites(context, id);
+        this.compactor = new KeyCompactor(context, rewrites);
+        this.archiver = new Archiver(context, rewrites);
+        Duration roundInterval = context.config().interval().multipliedBy(JANITOR_ROUNDS_PER_ROUND);
+        SegmentMerger merger = new SegmentMerger(context.features(), rewrites, roundInterval, loop);
+        this.scheduler = new RewriteScheduler(context, rewrites, List.of(merger, compactor, archiver));
         byte[] record = WorkerRecord.newBuilder()
                 .setAddress(address)
                 .addAllFeatures(StreamFeature.supported())
                 .build()
                 .toByteArray();
         // An election with one candidate keeps an ephemeral node across sessions.
-        this.registration =
-                LeaderElection.singleNode(store, layout.workers() + "/" + id, record, loop, registered -> {});
+        this.registration = LeaderElection.singleNode(
+                context.store(), context.layout().workers() + "/" + id, record, loop, registered -> {});
         this.rounds = new PeriodicTask(
-                loop, "the registration of a worker in " + layout.root(), roundInterval, this::runRound);
+                loop, "the registration of a worker in " + context.layout().root(), roundInterval, this::runRound);
     }
 
     String id() {
@@ -115,7 +69,7 @@ final class RewriteWorker implements AutoCloseable {
 
     /** Ends the backoffs of failed passes and copies. May be called from any thread. */
     void retryFailed() {
-        onLoop(() -> {
+        Async.run(loop, () -> {
             compactor.endBackoffs().forEach(scheduler::onStreamChanged);
             archiver.endBackoffs().forEach(scheduler::onStreamChanged);
         });
@@ -125,16 +79,16 @@ final class RewriteWorker implements AutoCloseable {
         events.subscribe(new MetadataCache.Listener() {
             @Override
             public void onStreamChanged(StreamId stream) {
-                onLoop(() -> scheduler.onStreamChanged(stream));
+                Async.run(loop, () -> scheduler.onStreamChanged(stream));
             }
 
             @Override
             public void onUnknownChanges() {
-                onLoop(scheduler::onUnknownChanges);
+                Async.run(loop, scheduler::onUnknownChanges);
             }
         });
         rewrites.setRate(limits.rate());
-        onLoop(() -> {
+        Async.run(loop, () -> {
             compactor.setMemory(limits.compactionMemory());
             scheduler.start(events);
         });
@@ -146,8 +100,8 @@ final class RewriteWorker implements AutoCloseable {
     public void close() {
         rounds.close();
         rewrites.close();
-        onLoop(scheduler::close);
-        Objects.requireNonNull(streams.archive()).close();
+        Async.run(loop, scheduler::close);
+        context.archive().close();
         registration
                 .close()
                 .onComplete(
@@ -156,15 +110,9 @@ final class RewriteWorker implements AutoCloseable {
                                 "cannot delete the node of a worker; it will expire with its session", failure));
     }
 
-    private void onLoop(Runnable task) {
-        Async.on(loop, () -> {
-            task.run();
-            return loop.completed(null);
-        });
-    }
-
     private Promise<Void> runRound() {
-        return store.ensure(layout.workers(), loop)
+        return context.store()
+                .ensure(context.layout().workers(), loop)
                 .thenCompose(created -> registration.check())
                 .thenCompose(registered -> rewrites.cancelUnfinished());
     }

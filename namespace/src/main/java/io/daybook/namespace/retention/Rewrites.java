@@ -5,21 +5,15 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
-import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.ClusterClock;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.ArchiveState;
-import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.Replacement;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.record.proto.ReplacementUse;
 import io.daybook.stream.rewrite.RewriteScan;
 import io.daybook.stream.rewrite.SegmentRewriter;
@@ -45,12 +39,7 @@ final class Rewrites {
     private static final long UNCOPIED_BYTES_MAX = 4L << 30;
 
     private final String worker;
-    private final String namespace;
-    private final StreamMetadataStore streams;
-    private final LedgerClient ledgers;
-    private final RestoreGuard restore;
-    private final JanitorConfig config;
-    private final ClusterClock clock;
+    private final JanitorContext context;
     private final Loop loop;
     private final Set<StreamId> busy = new LinkedHashSet<>();
 
@@ -61,23 +50,10 @@ final class Rewrites {
     private volatile long bytesPerSecond = RewriteLimits.DEFAULT.rate().bytes();
     private volatile boolean closed;
 
-    Rewrites(
-            String worker,
-            String namespace,
-            StreamMetadataStore streams,
-            LedgerClient ledgers,
-            RestoreGuard restore,
-            JanitorConfig config,
-            ClusterClock clock,
-            Loop loop) {
+    Rewrites(JanitorContext context, String worker) {
         this.worker = worker;
-        this.namespace = namespace;
-        this.streams = streams;
-        this.ledgers = ledgers;
-        this.restore = restore;
-        this.config = config;
-        this.clock = clock;
-        this.loop = loop;
+        this.context = context;
+        this.loop = context.loop();
         this.pacedUntilNanos = loop.clock().nanos();
     }
 
@@ -103,12 +79,16 @@ final class Rewrites {
      * any more.
      */
     long settledBeforeMillis() {
-        return clock.earliestMillis() - config.fencedDeleteDelay().toMillis();
+        return context.clock().earliestMillis()
+                - context.config().fencedDeleteDelay().toMillis();
     }
 
     /** Returns how long the janitor should need at most to delete a replaced ledger. */
     Duration collectionTime() {
-        return config.readGrace().plus(config.interval().multipliedBy(2)).plus(METADATA_TIMEOUT);
+        return context.config()
+                .readGrace()
+                .plus(context.config().interval().multipliedBy(2))
+                .plus(METADATA_TIMEOUT);
     }
 
     static boolean canStart(StreamMetadata stream, int segments) {
@@ -148,7 +128,7 @@ final class Rewrites {
     }
 
     RewriteScan scan(StreamId stream, LongFunction<Promise<Void>> pace) {
-        return new RewriteScan(new SegmentSources(streams, stream, loop), ledgers, pace, loop);
+        return new RewriteScan(new SegmentSources(context.streams(), stream, loop), context.ledgers(), pace, loop);
     }
 
     SegmentRewriter rewriter(
@@ -158,12 +138,12 @@ final class Rewrites {
             ReplacementUse use,
             LongFunction<Promise<Void>> pace) {
         return new SegmentRewriter(
-                namespace,
-                new Replacement(config.mutations(), stream, run, use, worker),
+                context.layout().root(),
+                new Replacement(context.config().mutations(), stream, run, use, worker),
                 handle,
-                ledgers,
+                context.ledgers(),
                 pace,
-                clock,
+                context.clock(),
                 loop);
     }
 
@@ -172,20 +152,22 @@ final class Rewrites {
      * janitor from trimming the stream.
      */
     Promise<StreamMetadata> attempt(StreamMetadata stream, Supplier<Promise<StreamMetadata>> rewrite) {
-        return restore.unlessRestoring(
-                stream,
-                () -> {
-                    unfinished.add(stream.id());
-                    return rewrite.get()
-                            .thenApply(after -> {
-                                unfinished.remove(stream.id());
-                                return after;
-                            })
-                            .recoverWith(
-                                    Exception.class,
-                                    failure -> cancel(stream.id()).thenCompose(cancelled -> loop.failed(failure)));
-                },
-                loop);
+        return context.restore()
+                .unlessRestoring(
+                        stream,
+                        () -> {
+                            unfinished.add(stream.id());
+                            return rewrite.get()
+                                    .thenApply(after -> {
+                                        unfinished.remove(stream.id());
+                                        return after;
+                                    })
+                                    .recoverWith(
+                                            Exception.class,
+                                            failure ->
+                                                    cancel(stream.id()).thenCompose(cancelled -> loop.failed(failure)));
+                        },
+                        loop);
     }
 
     /**
@@ -199,14 +181,15 @@ final class Rewrites {
             Supplier<Promise<T>> replace,
             Function<StreamMetadata, Promise<T>> replan,
             @Nullable T duringRestore) {
-        return new SegmentTimes(clock, loop)
+        return new SegmentTimes(context.clock(), loop)
                 .beforeReplacing(stream, run)
                 .thenCompose(dating -> dating.done(stream)
                         ? replace.get()
-                        : restore.isRestoring(loop)
+                        : context.restore()
+                                .isRestoring(loop)
                                 .thenCompose(restoring -> restoring
                                         ? loop.<T>completed(duringRestore)
-                                        : change(handle, dating).thenCompose(replan)));
+                                        : handle.change(dating).thenCompose(replan)));
     }
 
     boolean holdsSlot(StreamMetadata stream) {
@@ -219,19 +202,24 @@ final class Rewrites {
 
     /** Frees the stream's rewrite slot if it names this worker. */
     Promise<Void> cancel(StreamId stream) {
-        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
-        return restore.unlessRestoring(
-                () -> read(handle)
-                        .thenCompose(latest -> {
-                            LedgerId copy = latest.rewriteLedger();
-                            return copy == null || !holdsSlot(latest)
-                                    ? loop.completed(latest)
-                                    : change(handle, config.mutations().cancelRewrite(copy, clock.latestMillis()));
-                        })
-                        .thenRun(() -> {})
-                        .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
-                        .thenRun(() -> unfinished.remove(stream)),
-                loop);
+        StreamMetadataHandle handle = new StreamMetadataHandle(context.streams(), stream, loop);
+        return context.restore()
+                .unlessRestoring(
+                        () -> handle.read()
+                                .thenCompose(latest -> {
+                                    LedgerId copy = latest.rewriteLedger();
+                                    return copy == null || !holdsSlot(latest)
+                                            ? loop.completed(latest)
+                                            : handle.change(context.config()
+                                                    .mutations()
+                                                    .cancelRewrite(
+                                                            copy,
+                                                            context.clock().latestMillis()));
+                                })
+                                .thenRun(() -> {})
+                                .recover(StreamException.Deleted.class, deletedMeanwhile -> null)
+                                .thenRun(() -> unfinished.remove(stream)),
+                        loop);
     }
 
     /**
@@ -239,25 +227,15 @@ final class Rewrites {
      * records by then.
      */
     StreamMetadataHandle handleInSession(StreamId stream) {
-        long session = streams.sessionId();
+        long session = context.streams().sessionId();
         return new StreamMetadataHandle(
-                streams,
+                context.streams(),
                 stream,
-                (next, version) -> streams.sessionId() == session
-                        ? streams.replace(next, version, loop)
-                        : loop.failed(new StreamException.Unavailable(
-                                StreamException.Outcome.NOT_APPLIED,
-                                "the session with the metadata store has ended",
-                                null)),
+                (next, version) -> context.streams().sessionId() == session
+                        ? context.streams().replace(next, version, loop)
+                        : loop.failed(StreamException.Unavailable.notApplied(
+                                "the session with the metadata store has ended")),
                 loop);
-    }
-
-    Promise<StreamMetadata> read(StreamMetadataHandle handle) {
-        return handle.read(Deadline.after(clock, METADATA_TIMEOUT));
-    }
-
-    Promise<StreamMetadata> change(StreamMetadataHandle handle, Mutation mutation) {
-        return handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true);
     }
 
     /** Completes when the worker may continue after reading {@code bytes}. The time since the previous read counts. */

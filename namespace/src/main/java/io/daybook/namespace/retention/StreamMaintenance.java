@@ -4,14 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.metadata.ClusterClock;
-import io.daybook.namespace.metadata.CursorNodes;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.retention.RetentionPlan.Oversized;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamException;
@@ -26,12 +19,10 @@ import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataHandle;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.Duty;
 import io.daybook.stream.record.proto.ReplacementUse;
 import io.daybook.stream.rewrite.SegmentRewriter;
-import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,27 +43,18 @@ import org.slf4j.LoggerFactory;
  */
 final class StreamMaintenance {
     private static final Logger LOG = LoggerFactory.getLogger(StreamMaintenance.class);
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
     private static final List<Duty> DUTIES = List.of(Duty.DUTY_RECOVERY, Duty.DUTY_RETENTION);
 
     /** A rewrite adds garbage ledgers, so it is postponed if the stream would then have more than this number. */
     private static final int GARBAGE_BACKLOG_MAX = 1_000;
 
-    private final MetaStore metaStore;
-    private final RestoreGuard restore;
-    private final StreamMetadataStore store;
-    private final NamespaceLayout layout;
-    private final CursorNodes cursors;
-    private final LedgerClient ledgers;
-    private final UpkeepMutations mutations;
+    private final JanitorContext context;
     private final Loop loop;
-    private final ClusterClock clock;
     private final SegmentTimes times;
     private final AbandonedSegments abandoned;
     private final LedgerCollector collector;
     private final MaintenanceSchedule schedule;
-    private final DutyProblems problems;
 
     /**
      * The streams that are being maintained. A stream must not be maintained twice at the same time, because the second
@@ -86,29 +68,13 @@ final class StreamMaintenance {
     private final Cache<Oversized, Boolean> indivisible =
             Caches.builder().maximumSize(INDIVISIBLE_SEGMENTS_MAX).build();
 
-    /** Creates the maintenance of one namespace. The clock of {@code loop} serves as the local clock. */
-    StreamMaintenance(
-            MetaStore metaStore,
-            NamespaceLayout layout,
-            StreamMetadataStore store,
-            LedgerClient ledgers,
-            JanitorConfig config,
-            String janitor,
-            Loop loop) {
-        this.metaStore = metaStore;
-        this.restore = new RestoreGuard(metaStore);
-        this.store = store;
-        this.layout = layout;
-        this.cursors = new CursorNodes(metaStore, layout);
-        this.ledgers = ledgers;
-        this.mutations = config.mutations();
-        this.loop = loop;
-        this.clock = ClusterClock.create(metaStore, layout.root(), "janitor", loop.clock(), loop, ledgers.metrics());
-        this.times = new SegmentTimes(clock, loop);
-        this.abandoned = new AbandonedSegments(metaStore, layout, ledgers, config, clock, loop);
-        this.collector = new LedgerCollector(store, ledgers, config, clock, loop);
-        this.schedule = new MaintenanceSchedule(config.interval(), clock);
-        this.problems = new DutyProblems(janitor, clock);
+    StreamMaintenance(JanitorContext context) {
+        this.context = context;
+        this.loop = context.loop();
+        this.times = new SegmentTimes(context.clock(), loop);
+        this.abandoned = new AbandonedSegments(context);
+        this.collector = new LedgerCollector(context);
+        this.schedule = new MaintenanceSchedule(context.config().interval(), context.clock());
     }
 
     /**
@@ -123,8 +89,9 @@ final class StreamMaintenance {
             return loop.completed(false);
         }
         Visit visit = new Visit();
-        return clock.ready()
-                .thenCompose(ready -> store.read(stream, loop))
+        return context.clock()
+                .ready()
+                .thenCompose(ready -> context.streams().read(stream, loop))
                 .thenCompose(found -> {
                     if (found == null || found.value().state() == LifeState.DELETING) {
                         schedule.onGone(stream);
@@ -132,7 +99,7 @@ final class StreamMaintenance {
                         return loop.completed(true);
                     }
                     visit.name = found.value().name();
-                    return runSteps(visit, new StreamMetadataHandle(store, stream, loop), found.value());
+                    return runSteps(visit, new StreamMetadataHandle(context.streams(), stream, loop), found.value());
                 })
                 .recover(StreamException.Deleted.class, deletedMeanwhile -> true)
                 .whenComplete((result, failure) -> {
@@ -159,34 +126,28 @@ final class StreamMaintenance {
             for (Duty duty : DUTIES) {
                 Throwable failure = failures.get(duty);
                 if (failure == null) {
-                    problems.onSuccess(duty, stream);
+                    context.problems().onSuccess(duty, stream);
                 } else {
-                    problems.onFailure(duty, stream, name, failure);
+                    context.problems().onFailure(duty, stream, name, failure);
                 }
             }
         }
     }
 
-    DutyProblems problems() {
-        return problems;
-    }
-
     /** Makes the streams due whose last visit has failed. */
     void retryFailed() {
-        DUTIES.forEach(duty -> problems.failing(duty).forEach(schedule::visitNow));
+        DUTIES.forEach(duty -> context.problems().failing(duty).forEach(schedule::visitNow));
     }
 
     /** Forgets the failures, because another janitor maintains the streams now. */
     void forgetFailures() {
-        DUTIES.forEach(duty -> problems.failing(duty).forEach(stream -> problems.forget(duty, stream)));
+        DUTIES.forEach(duty -> context.problems()
+                .failing(duty)
+                .forEach(stream -> context.problems().forget(duty, stream)));
     }
 
     MaintenanceSchedule schedule() {
         return schedule;
-    }
-
-    ClusterClock clock() {
-        return clock;
     }
 
     /** Returns the streams whose owner seemed dead, and that should be maintained again now. */
@@ -217,7 +178,8 @@ final class StreamMaintenance {
                 })
                 .thenCompose(latest -> (latest.garbage().isEmpty()
                                 ? loop.completed(0)
-                                : restore.unlessRestoring(0, () -> collector.collectGarbage(latest, ofRetention), loop))
+                                : context.restore()
+                                        .unlessRestoring(0, () -> collector.collectGarbage(latest, ofRetention), loop))
                         .thenApply(deleted -> deleted == latest.garbage().size() && truncatedSegment(latest) == null));
     }
 
@@ -266,11 +228,19 @@ final class StreamMaintenance {
     private Promise<StreamMetadata> applyRetention(StreamMetadataHandle handle, StreamMetadata stream) {
         Retention retention = stream.config().retention();
         Promise<Long> firstUnread = retention.limited() && retention.unread()
-                ? cursors.firstUnread(stream.id(), loop)
+                ? context.cursors().firstUnread(stream.id(), loop)
                 : loop.completed(Long.MAX_VALUE);
         return firstUnread.thenCompose(offset -> {
-            RetentionPlan plan = RetentionPlan.of(stream, clock.earliestMillis(), offset);
-            return change(handle, stream, mutations.expire(retention, plan.head(), clock.latestMillis()))
+            RetentionPlan plan = RetentionPlan.of(stream, context.clock().earliestMillis(), offset);
+            return change(
+                            handle,
+                            stream,
+                            context.config()
+                                    .mutations()
+                                    .expire(
+                                            retention,
+                                            plan.head(),
+                                            context.clock().latestMillis()))
                     .thenCompose(truncated -> {
                         if (plan.head() > stream.head() && truncated.head() == plan.head()) {
                             RecordDeletion.logTruncation(stream, truncated, plan.reason());
@@ -292,7 +262,7 @@ final class StreamMaintenance {
         }
         return times.beforeReplacing(stream, List.of(oversized.segment())).thenCompose(dating -> {
             if (dating.done(stream)) {
-                return restore.unlessRestoring(stream, () -> keepNewest(handle, stream, oversized), loop);
+                return context.restore().unlessRestoring(stream, () -> keepNewest(handle, stream, oversized), loop);
             }
             schedule.visitSoon(stream.id());
             return change(handle, stream, dating);
@@ -322,8 +292,9 @@ final class StreamMaintenance {
     private Promise<StreamMetadata> freeTruncated(StreamMetadataHandle handle, StreamMetadata stream) {
         SegmentInfo segment = truncatedSegment(stream);
         return segment != null && canTrim(stream, segment)
-                ? restore.unlessRestoring(
-                        stream, () -> rewriter(handle, stream, segment).keepNothing(), loop)
+                ? context.restore()
+                        .unlessRestoring(
+                                stream, () -> rewriter(handle, stream, segment).keepNothing(), loop)
                 : loop.completed(stream);
     }
 
@@ -339,7 +310,7 @@ final class StreamMaintenance {
     }
 
     private boolean canTrim(StreamMetadata stream, SegmentInfo segment) {
-        Archive archive = store.archive();
+        Archive archive = context.streams().archive();
         if (segment.evicted() && archive != null && archive.hasFailedRecently()) {
             // The other streams would have to wait for the timeout.
             return false;
@@ -363,25 +334,35 @@ final class StreamMaintenance {
         String worker = stream.rewriteWorker();
         Promise<Boolean> live = worker == null
                 ? loop.completed(false)
-                : metaStore
-                        .getLinearizable(layout.workers() + "/" + worker, loop)
+                : context.store()
+                        .getLinearizable(context.layout().workers() + "/" + worker, loop)
                         .thenApply(node -> node != null);
         return live.thenCompose(spared -> spared
                 ? loop.completed(stream)
-                : change(handle, stream, mutations.cancelRewrite(copy, clock.latestMillis())));
+                : change(
+                        handle,
+                        stream,
+                        context.config()
+                                .mutations()
+                                .cancelRewrite(copy, context.clock().latestMillis())));
     }
 
     private SegmentRewriter rewriter(StreamMetadataHandle handle, StreamMetadata stream, SegmentInfo segment) {
-        Replacement trim = new Replacement(mutations, stream, List.of(segment), ReplacementUse.USE_TRIM, null);
-        return new SegmentRewriter(layout.root(), trim, handle, ledgers, bytes -> loop.completed(null), clock, loop);
+        Replacement trim =
+                new Replacement(context.config().mutations(), stream, List.of(segment), ReplacementUse.USE_TRIM, null);
+        return new SegmentRewriter(
+                context.layout().root(),
+                trim,
+                handle,
+                context.ledgers(),
+                bytes -> loop.completed(null),
+                context.clock(),
+                loop);
     }
 
     private Promise<StreamMetadata> change(StreamMetadataHandle handle, StreamMetadata stream, Mutation mutation) {
         return mutation.done(stream)
                 ? loop.completed(stream)
-                : restore.unlessRestoring(
-                        stream,
-                        () -> handle.change(mutation, Deadline.after(clock, METADATA_TIMEOUT), () -> true),
-                        loop);
+                : context.restore().unlessRestoring(stream, () -> handle.change(mutation), loop);
     }
 }

@@ -2,7 +2,6 @@ package io.daybook.namespace.retention;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Op;
@@ -53,7 +52,7 @@ final class TruncationQueue {
 
     /** Lists the node names of the queued streams, which are their ids. */
     Promise<List<String>> list() {
-        return store.children(directory, loop).thenApply(names -> names == null ? List.of() : names);
+        return store.childrenOrEmpty(directory, loop);
     }
 
     /**
@@ -69,11 +68,9 @@ final class TruncationQueue {
 
     private Promise<Void> remove(StreamId stream, int version) {
         return store.delete(path(stream), version, loop)
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.BAD_VERSION || failure.kind() == Kind.NO_NODE
-                                ? loop.completed(null)
-                                : loop.failed(failure));
+                .recoverIf(
+                        failure -> Kind.BAD_VERSION.matches(failure) || Kind.NO_NODE.matches(failure),
+                        changed -> loop.completed(null));
     }
 
     private String path(StreamId stream) {

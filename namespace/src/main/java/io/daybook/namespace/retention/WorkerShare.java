@@ -27,8 +27,7 @@ import java.util.function.Function;
  * <p>Thread safety: confined to the worker's loop.
  */
 final class WorkerShare {
-    private final MetaStore store;
-    private final NamespaceLayout layout;
+    private final JanitorContext context;
     private final Rewrites rewrites;
     private final List<StreamFeature> features;
     private final Function<StreamId, Promise<Void>> visit;
@@ -43,27 +42,27 @@ final class WorkerShare {
     private boolean outdated = true;
 
     WorkerShare(
-            MetaStore store,
-            NamespaceLayout layout,
+            JanitorContext context,
             Rewrites rewrites,
             List<StreamFeature> features,
-            Duration interval,
-            Function<StreamId, Promise<Void>> visit,
-            Loop loop) {
-        this.store = store;
-        this.layout = layout;
+            Function<StreamId, Promise<Void>> visit) {
+        this.context = context;
         this.rewrites = rewrites;
         this.visit = visit;
         this.features = features;
-        this.loop = loop;
+        this.loop = context.loop();
         this.sweeps = new PeriodicTask(
-                loop, "the search for streams with background work in " + layout.root(), interval, this::sweep);
+                loop,
+                "the search for streams with background work in "
+                        + context.layout().root(),
+                context.config().interval(),
+                this::sweep);
     }
 
     void start(NamespaceEvents events) {
         followsChanges = events::isComplete;
-        watches.add(store.watch(layout.workers(), this::refresh, loop));
-        watches.add(store.watch(layout.config(), this::refresh, loop));
+        watches.add(context.store().watch(context.layout().workers(), this::refresh, loop));
+        watches.add(context.store().watch(context.layout().config(), this::refresh, loop));
         sweeps.start(Duration.ZERO);
     }
 
@@ -101,10 +100,11 @@ final class WorkerShare {
             return loop.completed(null);
         }
         outdated = false;
-        NamespaceFeatures stored = new NamespaceFeatures(store, layout, loop);
+        NamespaceFeatures stored = context.features();
         Map<StreamFeature, List<String>> current = new EnumMap<>(StreamFeature.class);
         // If a stale listing still had a worker that has died, its streams would have no worker until the next change.
-        return store.getLinearizable(layout.workers(), loop)
+        return context.store()
+                .getLinearizable(context.layout().workers(), loop)
                 .thenCompose(synced -> stored.policy())
                 .thenCompose(policy -> Async.forEach(
                         loop,
@@ -117,7 +117,9 @@ final class WorkerShare {
                     workers = current;
                     swept.replaceAll((bucket, before) ->
                             owned(bucket).stream().filter(before::contains).toList());
-                    return current.isEmpty() ? loop.completed(List.<String>of()) : children(layout.streams());
+                    return current.isEmpty()
+                            ? loop.completed(List.<String>of())
+                            : context.store().childrenOrEmpty(context.layout().streams(), loop);
                 })
                 .thenCompose(buckets ->
                         Async.forEachWhile(loop, buckets, 1, () -> !outdated && !sweeps.isClosed(), this::sweep))
@@ -129,7 +131,8 @@ final class WorkerShare {
         List<StreamFeature> owned = owned(bucket);
         return done.getOrDefault(bucket, List.of()).containsAll(owned)
                 ? loop.completed(null)
-                : children(layout.streams() + "/" + bucket)
+                : context.store()
+                        .childrenOrEmpty(context.layout().streams() + "/" + bucket, loop)
                         // The janitor's sweep warns of other nodes.
                         .thenApply(nodes -> nodes.stream()
                                 .filter(node -> node.matches("(?!0+$)[0-9a-f]{16}"))
@@ -137,9 +140,5 @@ final class WorkerShare {
                                 .toList())
                         .thenCompose(ids -> Async.forEachWhile(loop, ids, 1, () -> !sweeps.isClosed(), visit))
                         .thenRun(() -> done.put(bucket, owned));
-    }
-
-    private Promise<List<String>> children(String path) {
-        return store.children(path, loop).thenApply(names -> names == null ? List.of() : names);
     }
 }

@@ -20,6 +20,7 @@ import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -136,7 +137,7 @@ class ReusedNamesTest {
 
         world.await(requests.delete("s", id));
         List<CompletableFuture<?>> late = List.of(
-                requests.truncate("s", id, StartPosition.offset(1), true),
+                requests.truncate("s", id, StartPosition.offset(1), true, OptionalLong.empty()),
                 requests.rename("s", id, "t", OptionalLong.empty()),
                 requests.deleteCursor("s", id, "c", OptionalLong.empty()),
                 owned.seal(new Target("s", id, "")));
@@ -165,7 +166,8 @@ class ReusedNamesTest {
     @Test
     void rejectsDuplicateConfigureAfterRevert() {
         StreamConfig brief = StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofMinutes(1)));
-        Runnable duplicate = sendOnce(version -> requests.configure("s", id, StreamConfig.DEFAULT, brief, version));
+        Runnable duplicate = sendOnce(
+                version -> namespace.stream("s", new StreamId(id), version).configure(config -> brief));
         world.await(otherProcess.configure("s", config -> StreamConfig.DEFAULT));
 
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);

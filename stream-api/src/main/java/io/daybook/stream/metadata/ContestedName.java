@@ -4,7 +4,6 @@ import io.daybook.base.Internal;
 import io.daybook.base.error.ShellQuoting;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 
 /**
  * Reads and changes the mark of a restored stream whose name had passed to another stream after the backup. The clients of that name would
@@ -52,11 +51,9 @@ public final class ContestedName {
     /** Returns the failure of an operation on a marked stream. */
     static StreamException failure(StreamMetadata stream) {
         String name = TopicMetadata.hasSiblings(stream) ? TopicMetadata.topicName(stream) : stream.name();
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
+        return StreamException.Unavailable.notApplied(
                 "stream %1$s was restored from a backup, but its name had passed to another stream since; rename or delete it, or keep the name with 'daybook stream rename %2$s %2$s'"
-                        .formatted(stream.name(), ShellQuoting.quote(name)),
-                null);
+                        .formatted(stream.name(), ShellQuoting.quote(name)));
     }
 
     /**

@@ -40,20 +40,17 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation claim(WriterClaim role, Predicate<StreamMetadata> wanted) {
         UnaryOperator<StreamMetadata> claim =
                 current -> ownedBy(current, self).with(next -> next.stored = Leadership.claimed(current, role, self));
-        return new Change("claim", true, this::isOwner, claim) {
-            @Override
-            public @Nullable StreamException refusal(StreamMetadata metadata) {
-                StreamException ended = StreamAccess.refusal(metadata, Operation.CLAIM);
-                // A proxy can remove the leader without raising the epoch.
-                boolean replaced =
-                        role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
-                // A claim that began before the metadata was lost may find the same epoch in the backup.
-                boolean claimable = metadata.epoch() == epoch - 1 && !RestoreMutations.isHeld(metadata);
-                return wanted.test(metadata) && (ended != null || (claimable && !replaced))
-                        ? ended
-                        : ownershipLost(metadata);
-            }
-        };
+        return new GuardedMutation("claim", true, this::isOwner, claim, metadata -> {
+            StreamException ended = StreamAccess.refusal(metadata, Operation.CLAIM);
+            // A proxy can remove the leader without raising the epoch.
+            boolean replaced =
+                    role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
+            // A claim that began before the metadata was lost may find the same epoch in the backup.
+            boolean claimable = metadata.epoch() == epoch - 1 && !RestoreMutations.isHeld(metadata);
+            return wanted.test(metadata) && (ended != null || (claimable && !replaced))
+                    ? ended
+                    : ownershipLost(metadata);
+        });
     }
 
     /** Removes the leader, so that the clients of this proxy share the stream. */
@@ -130,13 +127,19 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Records the recovered ends of the segments that the previous owner left open. */
     public Mutation finishRecovery(List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
-        return requiringOwnership(
+        Predicate<StreamMetadata> done =
+                current -> current.unended().isEmpty() && (sealedOffset < 0 || current.state() == LifeState.SEALED);
+        UnaryOperator<StreamMetadata> finish = current -> {
+            StreamMetadata ended = current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis);
+            return sealedOffset < 0 ? ended : sealed(ended, sealedOffset);
+        };
+        // Sealing removes the owner, so a retry after a lost response must succeed without the ownership.
+        return new GuardedMutation(
                 "finish-recovery",
-                current -> current.unended().isEmpty() && (sealedOffset < 0 || current.state() == LifeState.SEALED),
-                current -> {
-                    StreamMetadata ended = current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis);
-                    return sealedOffset < 0 ? ended : sealed(ended, sealedOffset);
-                });
+                false,
+                done,
+                finish,
+                current -> current.state() == LifeState.SEALED && done.test(current) ? null : ownerRefusal(current));
     }
 
     /**
@@ -198,11 +201,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
      * Returns the failure that prevents this owner from changing {@code metadata}, or null if it still owns the stream.
      */
     public @Nullable StreamException ownerRefusal(StreamMetadata metadata) {
-        if (metadata.state() == LifeState.DELETING) {
-            return new StreamException.Deleted(
-                    Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
-        }
-        return isOwner(metadata) ? null : ownershipLost(metadata);
+        StreamException deleted = StreamAccess.refusal(metadata, Operation.UPDATE);
+        return deleted != null || isOwner(metadata) ? deleted : ownershipLost(metadata);
     }
 
     /**
@@ -233,14 +233,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     private Mutation requiringOwnership(
             String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
-        return new Change(name, false, done, apply) {
-            @Override
-            public @Nullable StreamException refusal(StreamMetadata metadata) {
-                return name.equals("finish-recovery") && metadata.state() == LifeState.SEALED && done.test(metadata)
-                        ? null
-                        : ownerRefusal(metadata);
-            }
-        };
+        return new GuardedMutation(name, false, done, apply, this::ownerRefusal);
     }
 
     /**
@@ -248,12 +241,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
      * this process is no longer the owner.
      */
     private Mutation endingOwnership(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
-        return new Change(name, false, done, apply) {
-            @Override
-            public @Nullable StreamException refusal(StreamMetadata metadata) {
-                return done(metadata) ? null : ownerRefusal(metadata);
-            }
-        };
+        return new GuardedMutation(
+                name, false, done, apply, current -> done.test(current) ? null : ownerRefusal(current));
     }
 
     private StreamMetadata opened(StreamMetadata current, long seq, LedgerId ledger, long startOffset, long nowMillis) {
@@ -270,43 +259,5 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     private static boolean hasSegment(StreamMetadata current, long seq, LedgerId ledger) {
         @Nullable SegmentInfo segment = current.segment(seq);
         return segment != null && segment.ledger().equals(ledger);
-    }
-
-    private abstract static class Change implements Mutation {
-        private final String name;
-        private final boolean onlyIfAmbiguous;
-        private final Predicate<StreamMetadata> done;
-        private final UnaryOperator<StreamMetadata> apply;
-
-        Change(
-                String name,
-                boolean onlyIfAmbiguous,
-                Predicate<StreamMetadata> done,
-                UnaryOperator<StreamMetadata> apply) {
-            this.name = name;
-            this.onlyIfAmbiguous = onlyIfAmbiguous;
-            this.done = done;
-            this.apply = apply;
-        }
-
-        @Override
-        public final String name() {
-            return name;
-        }
-
-        @Override
-        public final boolean done(StreamMetadata metadata) {
-            return done.test(metadata);
-        }
-
-        @Override
-        public final StreamMetadata apply(StreamMetadata metadata) {
-            return apply.apply(metadata);
-        }
-
-        @Override
-        public final boolean doneOnlyIfAmbiguous() {
-            return onlyIfAmbiguous;
-        }
     }
 }

@@ -85,11 +85,9 @@ public final class RestoreMutations {
      * offset.
      */
     public static StreamException notRestoredYet(StreamMetadata held, long offset) {
-        return new StreamException.Unavailable(
-                StreamException.Outcome.NOT_APPLIED,
+        return StreamException.Unavailable.notApplied(
                 "stream %s was restored from a backup that does not contain offset %d; retry after 'daybook cluster restore' has reconciled it"
-                        .formatted(held.name(), offset),
-                null);
+                        .formatted(held.name(), offset));
     }
 
     /**
@@ -135,7 +133,7 @@ public final class RestoreMutations {
                 .toList();
         Predicate<StreamMetadata> done = current ->
                 held ? !isHeld(current) : Collections.indexOfSubList(current.segments(), rebuilt.segments()) == 0;
-        return new Restoring(
+        return restoring(
                 "rebuild",
                 current -> isHeld(current) == held && Collections.indexOfSubList(current.segments(), replaced) == 0,
                 done,
@@ -171,7 +169,7 @@ public final class RestoreMutations {
      */
     public static Mutation extend(StreamMetadata before, Rebuilt rebuilt, int count, long garbageNotBefore) {
         List<SegmentInfo> first = rebuilt.segments().subList(0, count);
-        return new Restoring(
+        return restoring(
                 "extend",
                 current -> isHeld(current) && current.segments().equals(before.segments()),
                 current -> current.segments().equals(first),
@@ -194,7 +192,7 @@ public final class RestoreMutations {
     /** Changes only where listed segments are stored. No copy becomes garbage. */
     public static Mutation relocate(List<SegmentInfo> moved, Archiving archiving, long garbageNotBefore) {
         Map<Long, SegmentInfo> bySeq = moved.stream().collect(Collectors.toMap(SegmentInfo::seq, segment -> segment));
-        return new Restoring(
+        return restoring(
                 "relocate",
                 current -> moved.stream().allMatch(segment -> hasContent(current, segment)),
                 current -> moved.stream().allMatch(segment -> segment.equals(current.segment(segment.seq()))),
@@ -300,7 +298,7 @@ public final class RestoreMutations {
 
     /** Marks the name of a held stream as {@linkplain ContestedName contested}, unless the stream has been renamed. */
     public static Mutation contestName(String name) {
-        return new Restoring(
+        return restoring(
                 "contest-name",
                 RestoreMutations::isHeld,
                 current -> ContestedName.isMarked(current) || !current.name().equals(name),
@@ -309,7 +307,7 @@ public final class RestoreMutations {
 
     /** Lets a stream keep its contested name. */
     public static Mutation confirmName() {
-        return new Restoring(
+        return restoring(
                 "confirm-name",
                 ContestedName::isMarked,
                 current -> !ContestedName.isMarked(current),
@@ -318,7 +316,7 @@ public final class RestoreMutations {
 
     /** Turns the last segments of a held stream, which are fenced and have no known records, into garbage. */
     public static Mutation dropEmpty(List<SegmentInfo> last, long garbageNotBefore) {
-        return new Restoring(
+        return restoring(
                 "drop-empty",
                 current -> isHeld(current) && current.segments().containsAll(last),
                 current -> Collections.disjoint(current.segments(), last),
@@ -333,7 +331,7 @@ public final class RestoreMutations {
      * Records that a held stream has given the offsets from {@code offset} on to other records than before the restore.
      */
     public static Mutation markShortened(long offset) {
-        return new Restoring(
+        return restoring(
                 "mark-shortened",
                 RestoreMutations::isHeld,
                 current -> shortenedEnd(current).orElse(Long.MAX_VALUE) <= offset,
@@ -347,7 +345,7 @@ public final class RestoreMutations {
      * @param shortened whether records after the ended segments may be lost
      */
     public static Mutation release(long highestEpoch, long highestSeq, boolean shortened) {
-        return new Restoring(
+        return restoring(
                 "release-hold",
                 RestoreMutations::isHeld,
                 current -> !isHeld(current),
@@ -373,29 +371,20 @@ public final class RestoreMutations {
                 }));
     }
 
-    private record Restoring(
+    private static Mutation restoring(
             String name,
             Predicate<StreamMetadata> precondition,
-            Predicate<StreamMetadata> effect,
-            UnaryOperator<StreamMetadata> change)
-            implements Mutation {
-        @Override
-        public @Nullable StreamException refusal(StreamMetadata metadata) {
-            return metadata.state() != LifeState.DELETING && (precondition.test(metadata) || done(metadata))
-                    ? null
-                    : new StreamException.Invalid(
-                            "stream %s was changed during its reconciliation; run the command again, and only once at a time"
-                                    .formatted(metadata.name()));
-        }
-
-        @Override
-        public boolean done(StreamMetadata metadata) {
-            return effect.test(metadata);
-        }
-
-        @Override
-        public StreamMetadata apply(StreamMetadata metadata) {
-            return change.apply(metadata);
-        }
+            Predicate<StreamMetadata> done,
+            UnaryOperator<StreamMetadata> change) {
+        return new GuardedMutation(
+                name,
+                false,
+                done,
+                change,
+                current -> current.state() != LifeState.DELETING && (precondition.test(current) || done.test(current))
+                        ? null
+                        : new StreamException.Invalid(
+                                "stream %s was changed during its reconciliation; run the command again, and only once at a time"
+                                        .formatted(current.name())));
     }
 }

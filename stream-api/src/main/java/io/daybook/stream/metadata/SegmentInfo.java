@@ -71,49 +71,6 @@ public record SegmentInfo(
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
     }
 
-    /** Creates a segment that is only in its ledger. */
-    public SegmentInfo(
-            long seq,
-            LedgerId ledger,
-            long epoch,
-            State state,
-            long startOffset,
-            long endOffset,
-            long lastEntry,
-            long bytes,
-            long startTimestamp,
-            long maxTimestamp,
-            long maxTxid,
-            long createdMillis,
-            long closedMillis,
-            boolean closedByRecovery,
-            long appendedByMillis,
-            long controlBytes,
-            long maxEventTime,
-            Lineage lineage) {
-        this(
-                seq,
-                ledger,
-                epoch,
-                state,
-                startOffset,
-                endOffset,
-                lastEntry,
-                bytes,
-                startTimestamp,
-                maxTimestamp,
-                maxTxid,
-                createdMillis,
-                closedMillis,
-                closedByRecovery,
-                appendedByMillis,
-                controlBytes,
-                maxEventTime,
-                lineage,
-                null,
-                false);
-    }
-
     /** Creates a segment without an append time, control bytes or event times. */
     public SegmentInfo(
             long seq,
@@ -148,7 +105,9 @@ public record SegmentInfo(
                 0,
                 0,
                 0,
-                Lineage.ORIGINAL);
+                Lineage.ORIGINAL,
+                null,
+                false);
     }
 
     /** Creates a prepared segment, in state NEXT. */
@@ -181,7 +140,9 @@ public record SegmentInfo(
                 end.appendedByMillis() == 0 ? nowMillis : end.appendedByMillis(),
                 end.controlBytes(),
                 end.maxEventTime(),
-                lineage);
+                lineage,
+                null,
+                false);
     }
 
     /** Returns the replacement of a run of segments that ends with this one. */
@@ -205,57 +166,19 @@ public record SegmentInfo(
                 appendedByMillis,
                 content.controlBytes(),
                 content.maxEventTime(),
-                copyLineage.withLedgerCreatedMillis(lineage.ledgerCreatedMillis()));
+                copyLineage.withLedgerCreatedMillis(lineage.ledgerCreatedMillis()),
+                null,
+                false);
     }
 
     /** Returns this ended segment with another end offset. A reader reports the offsets beyond its ledger as lost. */
     public SegmentInfo endingAt(long end) {
-        return new SegmentInfo(
-                seq,
-                ledger,
-                epoch,
-                state,
-                startOffset,
-                end,
-                lastEntry,
-                bytes,
-                startTimestamp,
-                maxTimestamp,
-                maxTxid,
-                createdMillis,
-                closedMillis,
-                closedByRecovery,
-                appendedByMillis,
-                controlBytes,
-                maxEventTime,
-                lineage,
-                copy,
-                evicted);
+        return with(end, appendedByMillis, lineage, copy, evicted);
     }
 
     /** Returns this segment with the same content in other places. */
     public SegmentInfo storedIn(@Nullable String nextCopy, boolean nextEvicted) {
-        return new SegmentInfo(
-                seq,
-                ledger,
-                epoch,
-                state,
-                startOffset,
-                endOffset,
-                lastEntry,
-                bytes,
-                startTimestamp,
-                maxTimestamp,
-                maxTxid,
-                createdMillis,
-                closedMillis,
-                closedByRecovery,
-                appendedByMillis,
-                controlBytes,
-                maxEventTime,
-                lineage,
-                nextCopy,
-                nextEvicted);
+        return with(endOffset, appendedByMillis, lineage, nextCopy, nextEvicted);
     }
 
     /** Returns whether this segment keeps a ledger from being deleted. */
@@ -264,21 +187,26 @@ public record SegmentInfo(
     }
 
     SegmentInfo appendedBy(long millis) {
-        return with(millis, lineage);
+        return with(endOffset, millis, lineage, copy, evicted);
     }
 
     SegmentInfo ledgerCreatedAt(long millis) {
-        return with(appendedByMillis, lineage.withLedgerCreatedMillis(millis));
+        return with(endOffset, appendedByMillis, lineage.withLedgerCreatedMillis(millis), copy, evicted);
     }
 
-    private SegmentInfo with(long nextAppendedByMillis, Lineage nextLineage) {
+    private SegmentInfo with(
+            long nextEnd,
+            long nextAppendedByMillis,
+            Lineage nextLineage,
+            @Nullable String nextCopy,
+            boolean nextEvicted) {
         return new SegmentInfo(
                 seq,
                 ledger,
                 epoch,
                 state,
                 startOffset,
-                endOffset,
+                nextEnd,
                 lastEntry,
                 bytes,
                 startTimestamp,
@@ -291,8 +219,8 @@ public record SegmentInfo(
                 controlBytes,
                 maxEventTime,
                 nextLineage,
-                copy,
-                evicted);
+                nextCopy,
+                nextEvicted);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */

@@ -63,6 +63,9 @@ public final class StreamAccess {
         /** A new reader that has the stream's id from a position token, or a cursor that is acquired again. */
         USE_BY_ID(List.of(CONTESTED), List.of()),
 
+        /** A query of the tail, or the resolution of a position. */
+        READ(List.of(DELETING), List.of()),
+
         /** The open segment of a held stream may have ended after the backup, and its successors would be discarded. */
         FORCE_CLOSE(List.of(CONTESTED, HELD, DELETING), List.of()),
 
@@ -133,10 +136,8 @@ public final class StreamAccess {
             case DELETING ->
                 new StreamException.Deleted(Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream.name()));
             case HELD ->
-                new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
-                        "stream %s was restored from a backup%s".formatted(stream.name(), adviceIfHeld(operation)),
-                        null);
+                StreamException.Unavailable.notApplied(
+                        "stream %s was restored from a backup%s".formatted(stream.name(), adviceIfHeld(operation)));
             case CONTESTED -> ContestedName.failure(stream);
             case UNSUPPORTED ->
                 new StreamException.Unsupported(

@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to one loop.
  */
 public final class StreamMetadataHandle {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(20), Duration.ofSeconds(1));
 
     private final StreamMetadataStore store;
@@ -65,6 +66,11 @@ public final class StreamMetadataHandle {
         this.loop = loop;
     }
 
+    /** Reads as {@link #read(Deadline)} does, with a timeout of 30 s. */
+    public Promise<StreamMetadata> read() {
+        return read(Deadline.after(loop.clock(), TIMEOUT));
+    }
+
     /**
      * Reads the metadata with a linearizable read. Fails with Deleted if the stream does not exist, and with
      * Unavailable after {@code deadline}.
@@ -89,6 +95,11 @@ public final class StreamMetadataHandle {
                     .<@Nullable StreamMetadata>thenApply(found ->
                             found == null ? null : cacheIfNewer(found, session).value());
         });
+    }
+
+    /** Applies a mutation as {@link #change(Mutation, Deadline, BooleanSupplier)} does, with a timeout of 30 s. */
+    public Promise<StreamMetadata> change(Mutation mutation) {
+        return change(mutation, Deadline.after(loop.clock(), TIMEOUT), () -> true);
     }
 
     /**

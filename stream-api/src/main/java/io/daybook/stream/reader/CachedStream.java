@@ -6,14 +6,14 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.SharedRequest;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.OwnedMetadata;
+import io.daybook.stream.metadata.StreamAccess;
+import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.StreamMetadataStore;
@@ -177,7 +177,7 @@ final class CachedStream {
         long changesBefore = changes;
         long sessionBefore = store.sessionId();
         long startNanos = loop.clock().nanos();
-        return handle.read(Deadline.after(loop.clock(), TIMEOUT)).whenComplete((found, failure) -> {
+        return handle.read().whenComplete((found, failure) -> {
             storeSlow &= failure != null;
             if (found != null) {
                 if (session != sessionBefore) {
@@ -287,10 +287,7 @@ final class CachedStream {
         }
 
         private Promise<Tail> tailOf(StreamMetadata fresh) {
-            if (fresh.state() == StreamMetadata.LifeState.DELETING) {
-                throw new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(fresh.name()));
-            }
+            StreamAccess.check(fresh, Operation.READ);
             if (fresh.unended().isEmpty() || result.isDone()) {
                 return loop.completed(
                         Tail.of(fresh, fresh.endOfEnded(), fresh.tail().txid(), Map.of()));

@@ -9,14 +9,12 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.Gap;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.memory.ClientMemory;
@@ -246,7 +244,7 @@ public final class StreamReaders {
                         ? ledger -> loop.failed(new StreamException.Unsupported(
                                 "cannot read ledger %s without a cluster".formatted(ledger), null))
                         : new DirectLedgers(ledgers, handle::sessionId, memory.newReader(), loop),
-                () -> handle.read(Deadline.after(loop.clock(), TIMEOUT)),
+                handle::read,
                 () -> queryTail(stream, handle, loop, false),
                 metadata -> false);
     }
@@ -333,10 +331,7 @@ public final class StreamReaders {
         }
         long value = start.value();
         return loop.<StreamMetadata>adopt(source.metadata().get()).thenCompose(metadata -> {
-            if (metadata.state() == StreamMetadata.LifeState.DELETING) {
-                throw new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
-            }
+            StreamAccess.check(metadata, Operation.READ);
             return switch (start.kind()) {
                 case HEAD -> loop.completed(new ResolvedOffset(metadata, metadata.head()));
                 case TIME, TXID, EVENT_TIME ->

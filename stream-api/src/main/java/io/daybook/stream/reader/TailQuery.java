@@ -15,6 +15,8 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamAccess;
+import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.record.BatchHeader;
@@ -172,10 +174,7 @@ public final class TailQuery {
 
     private Promise<Tail> query() {
         return metadataHandle.read(deadline).thenCompose(metadata -> {
-            if (metadata.state() == StreamMetadata.LifeState.DELETING) {
-                throw new StreamException.Deleted(
-                        Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name()));
-            }
+            StreamAccess.check(metadata, Operation.READ);
             lastTxid = metadata.tail().txid();
             return querySegments(metadata, metadata.unended(), metadata.endOfEnded());
         });

@@ -106,27 +106,25 @@ final class TailWitness {
                             : lastConfirmed(reader, known).<@Nullable Tail>thenApply(last -> {
                                 if (last != null) {
                                     openBytes.put(segment.seq(), last.ledgerBytes());
+                                    return tailAfter(last, stream, openBytes);
+                                }
+                                if (!afterEndMarker) {
+                                    return Tail.of(
+                                            stream,
+                                            stream.endOfEnded(),
+                                            stream.tail().txid(),
+                                            openBytes);
                                 }
                                 // Recovery can drop an end marker. The first entry of the next segment shows where it
                                 // really begins.
-                                Entry start = known.newest != null && known.newest.id() == 0 ? known.newest : null;
-                                if (last == null && afterEndMarker && start == null) {
-                                    return null;
-                                }
-                                Entry end = last == null && afterEndMarker ? start : last;
-                                return end == null
-                                        ? Tail.of(
-                                                stream,
-                                                stream.endOfEnded(),
-                                                stream.tail().txid(),
-                                                openBytes)
-                                        : Tail.of(
-                                                stream,
-                                                end.header().endOffset(),
-                                                end.header().lastTxid(),
-                                                openBytes);
+                                Entry start = known.newest;
+                                return start != null && start.id() == 0 ? tailAfter(start, stream, openBytes) : null;
                             });
                 }));
+    }
+
+    private static Tail tailAfter(Entry last, StreamMetadata stream, Map<Long, Long> openBytes) {
+        return Tail.of(stream, last.header().endOffset(), last.header().lastTxid(), openBytes);
     }
 
     private Promise<Boolean> isOpen(LedgerReader reader, Progress known) {

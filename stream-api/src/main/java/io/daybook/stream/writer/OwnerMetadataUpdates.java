@@ -7,6 +7,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.GuardedMutation;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -16,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,27 +30,8 @@ final class OwnerMetadataUpdates {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerMetadataUpdates.class);
     private static final Backoff UNREADABLE_BACKOFF = Backoff.exponential(Duration.ofSeconds(1), Duration.ofMinutes(1));
     private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
-    private static final Mutation READ_ONLY = new Mutation() {
-        @Override
-        public String name() {
-            return "a read";
-        }
-
-        @Override
-        public @Nullable StreamException refusal(StreamMetadata metadata) {
-            return null;
-        }
-
-        @Override
-        public boolean done(StreamMetadata metadata) {
-            return true;
-        }
-
-        @Override
-        public StreamMetadata apply(StreamMetadata metadata) {
-            return metadata;
-        }
-    };
+    private static final Mutation READ_ONLY =
+            new GuardedMutation("a read", false, current -> true, current -> current, current -> null);
 
     private final StreamMetadataHandle store;
     private final Loop loop;

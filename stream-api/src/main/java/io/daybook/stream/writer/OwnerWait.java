@@ -12,7 +12,6 @@ import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.NameWithdrawal;
-import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -46,9 +45,7 @@ final class OwnerWait {
     private static final Duration WITHDRAWAL_TIMEOUT = Duration.ofSeconds(5);
 
     private final StreamMetadataHandle store;
-    private final Ownership ownership;
-    private final Claims claims;
-    private final Duration readTimeout;
+    private final AcquisitionContext context;
     private final WriterOptions options;
     private final WriterClaim role;
     private final @Nullable String name;
@@ -61,18 +58,14 @@ final class OwnerWait {
 
     /** @param name the name that the stream must have, or null */
     OwnerWait(
+            AcquisitionContext context,
             StreamMetadataHandle store,
-            Ownership ownership,
-            Claims claims,
-            Duration readTimeout,
             WriterOptions options,
             WriterClaim role,
             @Nullable String name,
             Loop loop) {
         this.store = store;
-        this.ownership = ownership;
-        this.claims = claims;
-        this.readTimeout = readTimeout;
+        this.context = context;
         this.options = options;
         this.role = role;
         this.name = name;
@@ -143,7 +136,9 @@ final class OwnerWait {
         StreamOwner owner = metadata.owner();
         return refusal(metadata) == null
                 && !NameWithdrawal.isMarked(metadata)
-                && (owner == null || displacesOwner(metadata) || ownership.hasEnded(owner));
+                && (owner == null
+                        || displacesOwner(metadata)
+                        || context.ownership().hasEnded(owner));
     }
 
     /** A leader that returns takes the stream only from a proxy that has not appended, which may never become idle. */
@@ -180,11 +175,11 @@ final class OwnerWait {
         if (owner == null || displacesOwner(metadata)) {
             return loop.completed(false);
         }
-        return ownership
+        return context.ownership()
                 .isLive(owner, metadata.id(), loop)
                 .exceptionallyCompose(unknown -> mayWait(metadata) ? loop.completed(true) : loop.failed(unknown))
                 .thenApply(live -> {
-                    if (!live && !claims.isActive(owner)) {
+                    if (!live && !context.claims().isActive(owner)) {
                         return false;
                     }
                     if (!mayWait(metadata)) {
@@ -244,12 +239,12 @@ final class OwnerWait {
         List<MetaStore.Watch> watches = new ArrayList<>();
         watches.add(store.watch(() -> changed.complete(null)));
         if (owner != null) {
-            watches.add(ownership.watch(owner, () -> changed.complete(null), loop));
+            watches.add(context.ownership().watch(owner, () -> changed.complete(null), loop));
         }
         return changed.thenRun(() -> watches.forEach(MetaStore.Watch::close));
     }
 
     private Deadline readDeadline() {
-        return Deadline.after(loop.clock(), readTimeout);
+        return Deadline.after(loop.clock(), context.settings().recoveryTimeout());
     }
 }

@@ -10,6 +10,7 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -54,13 +55,12 @@ public final class OwnerlessRecovery {
                     .thenCompose(ending ->
                             handle.change(ending, Deadline.after(clock, settings.recoveryTimeout()), () -> true))
                     .thenRun(() -> {})
-                    .recover(LedgerException.class, failure -> {
-                        throw new StreamException.Unavailable(
-                                StreamException.Outcome.NOT_APPLIED,
-                                "the open segment of stream %s cannot be recovered; check the bookies: %s"
-                                        .formatted(stream.name(), failure.getMessage()),
-                                failure);
-                    });
+                    .recover(
+                            LedgerException.class,
+                            Outages.unavailable(
+                                    StreamException.Outcome.NOT_APPLIED,
+                                    "the open segment of stream %s cannot be recovered; check the bookies"
+                                            .formatted(stream.name())));
         });
     }
 }

@@ -5,9 +5,7 @@ import io.daybook.base.exec.Bugs;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
-import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Deadline;
-import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
@@ -16,7 +14,6 @@ import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.OwnerMutations;
-import io.daybook.stream.metadata.Ownership;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamAccess;
@@ -56,14 +53,10 @@ final class SegmentAcquisition {
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(50), Duration.ofSeconds(2));
 
     private final StreamMetadataHandle store;
-    private final LedgerClient ledgers;
-    private final String namespace;
-    private final WriterConfig settings;
+    private final AcquisitionContext context;
     private final WriterClaim role;
     private final OwnerWait owners;
-    private final Claims claims;
     private final CompletableFuture<?> caller;
-    private final CheckedClock clock;
     private final Loop loop;
     private final Promise<Acquired> acquired;
 
@@ -72,26 +65,18 @@ final class SegmentAcquisition {
 
     /** @param caller the future of the {@code openWriter} call, which fails if the caller cancels it */
     SegmentAcquisition(
+            AcquisitionContext context,
             StreamMetadataHandle store,
-            LedgerClient ledgers,
-            Ownership ownership,
-            WriterConfig settings,
             WriterOptions options,
             WriterClaim role,
             @Nullable String name,
-            Claims claims,
             CompletableFuture<?> caller,
-            CheckedClock clock,
             Loop loop) {
         this.store = store;
-        this.ledgers = ledgers;
-        this.namespace = ownership.namespace();
-        this.settings = settings;
+        this.context = context;
         this.role = role;
-        this.owners = new OwnerWait(store, ownership, claims, settings.recoveryTimeout(), options, role, name, loop);
-        this.claims = claims;
+        this.owners = new OwnerWait(context, store, options, role, name, loop);
         this.caller = caller;
-        this.clock = clock;
         this.loop = loop;
         this.acquired = loop.promise();
     }
@@ -125,11 +110,12 @@ final class SegmentAcquisition {
     private Promise<Acquired> claim(StreamMetadata seen) {
         checkRunning();
         OwnerMutations mutations = new OwnerMutations(
-                claims.begin(clock.millis(), caller),
+                context.claims().begin(context.clock().millis(), caller),
                 seen.epoch() + 1,
-                settings.fencedDeleteDelay().toMillis(),
-                settings.readGrace().toMillis());
-        Claim attempt = new Claim(mutations, Deadline.after(loop.clock(), settings.recoveryTimeout()));
+                context.settings().fencedDeleteDelay().toMillis(),
+                context.settings().readGrace().toMillis());
+        Claim attempt = new Claim(
+                mutations, Deadline.after(loop.clock(), context.settings().recoveryTimeout()));
         claim = attempt;
         // A stream that was released cleanly does not change until it has a new owner, so its tail is read meanwhile.
         Promise<SegmentRecovery.Tail> earlyTail =
@@ -142,7 +128,7 @@ final class SegmentAcquisition {
                     checkRunning();
                     if (won.isEmpty()) {
                         claim = null;
-                        claims.end(mutations.self());
+                        context.claims().end(mutations.self());
                         return owners.next().thenCompose(this::claim);
                     }
                     StreamMetadata claimed = won.get();
@@ -175,7 +161,13 @@ final class SegmentAcquisition {
         if (!role.appendsWaiting()) {
             return loop.completed(null);
         }
-        return SegmentLedgers.create(ledgers, namespace, claimed, claimed.config(), mutations.epoch(), loop)
+        return SegmentLedgers.create(
+                        context.ledgers(),
+                        context.ownership().namespace(),
+                        claimed,
+                        claimed.config(),
+                        mutations.epoch(),
+                        loop)
                 .<@Nullable Successor>thenApply(first -> {
                     // This request makes the bookies look the ledger up while the segment is being listed.
                     first.ledger().advanceLastAddConfirmed();
@@ -190,7 +182,7 @@ final class SegmentAcquisition {
     private void deleteUnlisted(@Nullable Successor unused) {
         if (unused != null) {
             unused.ledger().abandon();
-            SegmentLedgers.deleteUnused(ledgers, unused.ledger().ledger(), loop);
+            SegmentLedgers.deleteUnused(context.ledgers(), unused.ledger().ledger(), loop);
         }
     }
 
@@ -237,7 +229,8 @@ final class SegmentAcquisition {
                         Exception.class,
                         failure -> loop.failed(
                                 mayPass.test(failure)
-                                        ? recovery.timedOut(segment, settings.recoveryTimeout(), failure)
+                                        ? recovery.timedOut(
+                                                segment, context.settings().recoveryTimeout(), failure)
                                         : failure));
     }
 
@@ -250,9 +243,14 @@ final class SegmentAcquisition {
             return loop.completed(new Acquired(recovered.metadata(), recovered.tail(), mutations, null));
         }
         Mutation change = first == null
-                ? mutations.finishRecovery(endings, tail, sealedOffset, clock.latestMillis())
+                ? mutations.finishRecovery(
+                        endings, tail, sealedOffset, context.clock().latestMillis())
                 : mutations.openFirstSegment(
-                        endings, tail, first.seq(), first.ledger().ledger(), clock.latestMillis());
+                        endings,
+                        tail,
+                        first.seq(),
+                        first.ledger().ledger(),
+                        context.clock().latestMillis());
         return store.change(change, attempt.deadline(), () -> true)
                 .whenComplete((stored, failure) -> {
                     if (failure != null && first != null) {
@@ -269,7 +267,8 @@ final class SegmentAcquisition {
     }
 
     private SegmentRecovery recovery(StreamMetadata metadata) {
-        return new SegmentRecovery(store.store(), ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, metadata);
+        return new SegmentRecovery(
+                store.store(), context.ledgers(), OpenOptions.DEFAULT.withLoop(loop), loop, context.clock(), metadata);
     }
 
     /** Ends the chain of steps after {@link #giveUp}. */
@@ -319,7 +318,7 @@ final class SegmentAcquisition {
     private void release() {
         if (claim != null) {
             OwnerMetadataUpdates.releaseStream(store, claim.mutations(), loop);
-            claims.end(claim.mutations().self());
+            context.claims().end(claim.mutations().self());
         }
     }
 

@@ -24,7 +24,6 @@ import io.daybook.ledger.Password;
 import io.daybook.ledger.StreamEpochs;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -35,7 +34,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -360,17 +358,11 @@ public final class SegmentLedgers {
                 .thenAccept(found -> checkOwner(stream, ledger, found))
                 .thenCompose(checked -> sameSession.getAsBoolean()
                         ? ledgers.deleteUnrecoverable(ledger, options)
-                        : CompletableFuture.failedFuture(new StreamException.Unavailable(
-                                Outcome.NOT_APPLIED,
+                        : CompletableFuture.failedFuture(StreamException.Unavailable.notApplied(
                                 "ledger %s was not deleted: the session with the metadata store has expired; try again"
-                                        .formatted(ledger),
-                                null)))
-                .handle((deleted, failure) -> {
-                    if (failure != null && !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
-                        throw new CompletionException(Futures.cause(failure));
-                    }
-                    return null;
-                });
+                                        .formatted(ledger))))
+                .exceptionallyCompose(Futures.on(
+                        LedgerException.NoSuchLedger.class, gone -> CompletableFuture.completedFuture(null)));
     }
 
     /** Returns the path of the namespace of a segment's ledger, or null if the ledger does not record one. */

@@ -48,7 +48,7 @@ public final class StreamWriters {
 
     private final StreamMetadataStore store;
     private final LedgerClient ledgers;
-    private final Ownership ownership;
+    private final AcquisitionContext context;
     private final WriterConfig settings;
     private final Loops loops;
     private final Entropy entropy;
@@ -57,7 +57,6 @@ public final class StreamWriters {
     private final RateLimiter rollBudget;
     private final QueueBudget queueBudget = QueueBudget.ofHeap();
     private final MetricsByLoop<WriterMetrics> metrics;
-    private final Claims claims;
     // The writers that are currently open.
     private final ConcurrentHashMap<StreamId, BatchingWriter> writers = new ConcurrentHashMap<>();
 
@@ -83,7 +82,6 @@ public final class StreamWriters {
             ByteBufAllocator allocator) {
         this.store = store;
         this.ledgers = ledgers;
-        this.ownership = ownership;
         this.settings = settings;
         this.loops = loops;
         this.entropy = entropy;
@@ -91,7 +89,7 @@ public final class StreamWriters {
         this.allocator = allocator;
         this.rollBudget = new RateLimiter(ROLLS_PER_SECOND, 2 * ROLLS_PER_SECOND, clock);
         this.metrics = new MetricsByLoop<>(() -> new WriterMetrics(ledgers.metrics()));
-        this.claims = new Claims(ownership);
+        this.context = new AcquisitionContext(ledgers, ownership, new Claims(ownership), settings, this.clock);
     }
 
     /** Returns how long a writer may continue without contact to the metadata store. */
@@ -197,8 +195,8 @@ public final class StreamWriters {
         loop.execute(() -> {
             StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
             long startNanos = loop.clock().nanos();
-            SegmentAcquisition acquisition = new SegmentAcquisition(
-                    metadataHandle, ledgers, ownership, settings, options, role, name, claims, opened, clock, loop);
+            SegmentAcquisition acquisition =
+                    new SegmentAcquisition(context, metadataHandle, options, role, name, opened, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
@@ -216,7 +214,7 @@ public final class StreamWriters {
                     return;
                 }
                 WriterEnvironment env = new WriterEnvironment(
-                        ownership.namespace(),
+                        context.ownership().namespace(),
                         stream,
                         acquired.metadata().name(),
                         new NameBinding(name),
@@ -246,7 +244,7 @@ public final class StreamWriters {
                     if (writers.remove(stream, writer) && name != null) {
                         boundStreams.remove(name, stream);
                     }
-                    claims.end(acquired.mutations().self());
+                    context.claims().end(acquired.mutations().self());
                 });
                 if (acquired.first() != null) {
                     writer.startIn(acquired.first());

@@ -60,6 +60,7 @@ class StreamAccessTest {
                 CLAIM           yes     SealedStream  Deleted   yes          yes          yes
                 USE_BY_NAME     yes     yes           yes       Unavailable  Unavailable  yes
                 USE_BY_ID       yes     yes           yes       yes          Unavailable  yes
+                READ            yes     yes           Deleted   yes          yes          yes
                 FORCE_CLOSE     yes     yes           Deleted   Unavailable  Unavailable  yes
                 UPDATE          yes     yes           Deleted   yes          yes          yes
                 MAINTAIN        yes     yes           Deleted   skipped      yes          yes

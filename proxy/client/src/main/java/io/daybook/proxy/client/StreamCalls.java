@@ -136,43 +136,30 @@ final class StreamCalls {
 
     /** Returns the tail that readers can reach, without involving the stream's owner. */
     CompletableFuture<Long> committedTail() {
-        return this.<TailResponse>send((proxy, response) -> proxy.data()
-                        .tail(
-                                TailRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setCommitted(true)
-                                        .build(),
-                                response))
-                .thenApply(TailResponse::getTail);
+        return tail(true).thenApply(TailResponse::getTail);
     }
 
     CompletableFuture<Long> barrier() {
-        return this.<TailResponse>send((proxy, response) -> proxy.data()
-                        .tail(
-                                TailRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .build(),
-                                response))
-                .thenApply(end -> {
-                    if (end.getSealed()) {
-                        throw new StreamException.SealedStream(
-                                "stream %s is sealed at offset %d".formatted(name, end.getTail()));
-                    }
-                    return end.getTail();
-                });
+        return tail(false).thenApply(end -> {
+            if (end.getSealed()) {
+                throw new StreamException.SealedStream(
+                        "stream %s is sealed at offset %d".formatted(name, end.getTail()));
+            }
+            return end.getTail();
+        });
+    }
+
+    private CompletableFuture<TailResponse> tail(boolean committed) {
+        TailRequest.Builder request = TailRequest.newBuilder().setId(id.value()).setCommitted(committed);
+        return send(
+                (proxy, response) -> proxy.data().tail(request.setStream(name).build(), response));
     }
 
     CompletableFuture<Long> fence(long value) {
-        return this.<TailResponse>send((proxy, response) -> proxy.admin()
-                        .fence(
-                                FenceRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setFence(value)
-                                        .build(),
-                                response))
+        FenceRequest.Builder request =
+                FenceRequest.newBuilder().setId(id.value()).setFence(value);
+        return this.<TailResponse>send((proxy, response) ->
+                        proxy.admin().fence(request.setStream(name).build(), response))
                 .thenApply(TailResponse::getTail);
     }
 
@@ -198,18 +185,11 @@ final class StreamCalls {
     }
 
     private CompletableFuture<TakeOverResponse> takeOver(long epoch, int attempt) {
-        return this.<TakeOverResponse>send((proxy, response) -> proxy.data()
-                        .takeOver(
-                                TakeOverRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setEpoch(epoch)
-                                        .build(),
-                                response))
-                .exceptionallyCompose(failure -> {
-                    if (!(Futures.cause(failure) instanceof StreamException.ConditionFailed changed)) {
-                        return CompletableFuture.failedFuture(failure);
-                    }
+        TakeOverRequest.Builder request =
+                TakeOverRequest.newBuilder().setId(id.value()).setEpoch(epoch);
+        return this.<TakeOverResponse>send((proxy, response) ->
+                        proxy.data().takeOver(request.setStream(name).build(), response))
+                .exceptionallyCompose(Futures.on(StreamException.ConditionFailed.class, changed -> {
                     if (attempt == TAKEOVER_ATTEMPTS_MAX) {
                         throw new StreamException.Unavailable(
                                 Outcome.UNKNOWN,
@@ -218,7 +198,7 @@ final class StreamCalls {
                                 changed);
                     }
                     return takeOver(changed.actual(), attempt + 1);
-                });
+                }));
     }
 
     /** Executes a command, and completes with the tail. Fails with OwnershipLost if the writer has been replaced. */
@@ -343,15 +323,13 @@ final class StreamCalls {
     CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> update) {
         RetriedChange<Stream> change = new RetriedChange<>(pool, this::followRename);
         return describe().thenCompose(current -> {
-            ConfigureRequest request = ConfigureRequest.newBuilder()
+            ConfigureRequest.Builder request = ConfigureRequest.newBuilder()
                     .setId(id.value())
                     .setBefore(Messages.of(current.config()))
-                    .setAfter(Messages.of(update.apply(current.config())))
-                    .build();
+                    .setAfter(Messages.of(update.apply(current.config())));
             return change.sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
                             .configure(
-                                    request.toBuilder()
-                                            .setStream(name)
+                                    request.setStream(name)
                                             .setNameVersion(version)
                                             .build(),
                                     response))
@@ -372,10 +350,9 @@ final class StreamCalls {
     CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return requireSupport(before)
                 .thenCompose(supported -> truncateAtFixedPosition(before))
-                .exceptionallyCompose(
-                        failure -> Futures.cause(failure) instanceof StreamException.ConditionFailed resolved
-                                ? truncateAtFixedPosition(StartPosition.offset(resolved.actual()))
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.on(
+                        StreamException.ConditionFailed.class,
+                        resolved -> truncateAtFixedPosition(StartPosition.offset(resolved.actual()))));
     }
 
     /**
@@ -387,10 +364,9 @@ final class StreamCalls {
                         StartPosition.time(Instant.ofEpochMilli(beforeMillis)),
                         callerMillis.orElseGet(SystemClock.INSTANCE::millis))
                 .thenApply(StreamInfo::head)
-                .exceptionallyCompose(
-                        failure -> Futures.cause(failure) instanceof StreamException.ConditionFailed resolved
-                                ? CompletableFuture.completedFuture(resolved.actual())
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.on(
+                        StreamException.ConditionFailed.class,
+                        resolved -> CompletableFuture.completedFuture(resolved.actual())));
     }
 
     private CompletableFuture<StreamInfo> truncateAtFixedPosition(StartPosition before) {
@@ -398,39 +374,30 @@ final class StreamCalls {
     }
 
     private CompletableFuture<StreamInfo> truncateAtFixedPosition(StartPosition before, long clientMillis) {
-        TruncateRequest request = TruncateRequest.newBuilder()
+        TruncateRequest.Builder request = TruncateRequest.newBuilder()
                 .setId(id.value())
                 .setBefore(Messages.of(before))
                 .setFixedPositionOnly(true)
-                .setClientTimeMs(clientMillis)
-                .build();
-        return this.<Stream>send((proxy, response) -> proxy.admin()
-                        .truncate(request.toBuilder().setStream(name).build(), response))
+                .setClientTimeMs(clientMillis);
+        return this.<Stream>send((proxy, response) ->
+                        proxy.admin().truncate(request.setStream(name).build(), response))
                 .thenApply(Messages::info);
     }
 
     CompletableFuture<StreamInfo> requestCompaction() {
-        return this.<Stream>send((proxy, response) -> proxy.admin()
-                        .compact(
-                                CompactRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .build(),
-                                response))
+        CompactRequest.Builder request = CompactRequest.newBuilder().setId(id.value());
+        return this.<Stream>send((proxy, response) ->
+                        proxy.admin().compact(request.setStream(name).build(), response))
                 .thenApply(Messages::info);
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {
+        ForceCloseRequest.Builder request =
+                ForceCloseRequest.newBuilder().setId(id.value()).setSegment(sequence);
         return RetriedCall.<Stream>change(
                         pool,
-                        (proxy, response) -> proxy.admin()
-                                .forceClose(
-                                        ForceCloseRequest.newBuilder()
-                                                .setStream(name)
-                                                .setId(id.value())
-                                                .setSegment(sequence)
-                                                .build(),
-                                        response),
+                        (proxy, response) ->
+                                proxy.admin().forceClose(request.setStream(name).build(), response),
                         this::followRename)
                 .thenApply(Messages::info);
     }
@@ -458,16 +425,11 @@ final class StreamCalls {
     }
 
     CompletableFuture<Boolean> deleteCursor(String cursor) {
-        CursorRequest request =
-                CursorRequest.newBuilder().setId(id.value()).setCursor(cursor).build();
+        CursorRequest.Builder request =
+                CursorRequest.newBuilder().setId(id.value()).setCursor(cursor);
         RetriedChange<DeleteCursorResponse> change = new RetriedChange<>(pool, this::followRename);
         return change.sendAtNameVersion(version -> (proxy, response) -> proxy.cursors()
-                        .delete(
-                                request.toBuilder()
-                                        .setStream(name)
-                                        .setNameVersion(version)
-                                        .build(),
-                                response))
+                        .delete(request.setStream(name).setNameVersion(version).build(), response))
                 .exceptionallyCompose(change::failure)
                 .thenApply(result -> result.getDeleted() || change.inDoubt());
     }
@@ -485,26 +447,18 @@ final class StreamCalls {
     }
 
     CompletableFuture<Long> lastSequence(long producer) {
-        return this.<LastSequenceResponse>send((proxy, response) -> proxy.data()
-                        .lastSequence(
-                                LastSequenceRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setProducer(producer)
-                                        .build(),
-                                response))
+        LastSequenceRequest.Builder request =
+                LastSequenceRequest.newBuilder().setId(id.value()).setProducer(producer);
+        return this.<LastSequenceResponse>send((proxy, response) ->
+                        proxy.data().lastSequence(request.setStream(name).build(), response))
                 .thenApply(LastSequenceResponse::getSequence);
     }
 
     CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
-        return this.<ResolveResponse>send((proxy, response) -> proxy.data()
-                        .resolve(
-                                ResolveRequest.newBuilder()
-                                        .setStream(name)
-                                        .setId(id.value())
-                                        .setAppend(Messages.of(attempt))
-                                        .build(),
-                                response))
+        ResolveRequest.Builder request =
+                ResolveRequest.newBuilder().setId(id.value()).setAppend(Messages.of(attempt));
+        return this.<ResolveResponse>send((proxy, response) ->
+                        proxy.data().resolve(request.setStream(name).build(), response))
                 .thenApply(found -> found.getMissing()
                         ? Optional.empty()
                         : Optional.of(

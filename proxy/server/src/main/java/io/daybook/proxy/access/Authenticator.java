@@ -240,7 +240,7 @@ public final class Authenticator implements AutoCloseable {
     private TokenServices tokenServices() {
         TokenServices ready = tokenServices;
         if (ready == null) {
-            throw new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
+            throw StreamException.Unavailable.notApplied("this proxy is starting; retry shortly");
         }
         return ready;
     }

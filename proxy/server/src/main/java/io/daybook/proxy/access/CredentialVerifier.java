@@ -141,10 +141,8 @@ final class CredentialVerifier {
     }
 
     private static StreamException keysUnavailable() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
+        return StreamException.Unavailable.notApplied(
                 "cannot verify the token: its key is unknown, and this proxy cannot load the keys of the identity"
-                        + " provider, as its log explains; retry later",
-                null);
+                        + " provider, as its log explains; retry later");
     }
 }

@@ -230,11 +230,7 @@ public final class Watermark {
     }
 
     private static StreamException unconfirmed() {
-        return unavailable("its end cannot be confirmed without ZooKeeper");
-    }
-
-    private static StreamException unavailable(String reason) {
-        return new StreamException.Unavailable(StreamException.Outcome.NOT_APPLIED, reason, null);
+        return StreamException.Unavailable.notApplied("its end cannot be confirmed without ZooKeeper");
     }
 
     // ---- finding the end for a confirmed owner
@@ -351,7 +347,7 @@ public final class Watermark {
                 .newTicket(loop)
                 .run(() -> {
                     if (users.get() == 0) {
-                        throw unavailable("the stream is no longer being fetched");
+                        throw StreamException.Unavailable.notApplied("the stream is no longer being fetched");
                     }
                     End end = knownEnd();
                     return end != null ? loop.completed(end) : sources.latest().find(stream.id());

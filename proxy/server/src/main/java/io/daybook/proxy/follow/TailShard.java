@@ -119,8 +119,7 @@ final class TailShard {
     }
 
     private static StreamException stopping() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "this proxy is stopping; reconnect to continue reading", null);
+        return StreamException.Unavailable.notApplied("this proxy is stopping; reconnect to continue reading");
     }
 
     void onFollowerOpened(Follower follower) {

@@ -8,7 +8,6 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -63,10 +62,8 @@ final class GroupLogScan {
 
     private void apply(Records page) {
         if (page.isEmpty() && page.gaps().isEmpty()) {
-            throw new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    "offset %d of stream %s cannot be read at the moment".formatted(fold.nextOffset(), stream.name()),
-                    null);
+            throw StreamException.Unavailable.notApplied(
+                    "offset %d of stream %s cannot be read at the moment".formatted(fold.nextOffset(), stream.name()));
         }
         page.forEach(fold::apply);
         page.gaps().forEach(gap -> fold.skipTo(gap.to()));

@@ -219,10 +219,8 @@ public final class GroupLogs implements AutoCloseable {
                 return loop.completed(owner.get());
             }
             if (closed || deadline.expired(loop.clock())) {
-                throw new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
-                        "no proxy owns stream %s at the moment; retry shortly".formatted(stream.name()),
-                        null);
+                throw StreamException.Unavailable.notApplied(
+                        "no proxy owns stream %s at the moment; retry shortly".formatted(stream.name()));
             }
             return Async.delay(loop, OWNER_POLL_INTERVAL).thenCompose(waited -> awaitOwner(ownership, deadline));
         });

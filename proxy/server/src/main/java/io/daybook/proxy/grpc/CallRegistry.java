@@ -57,8 +57,7 @@ final class CallRegistry implements ServerInterceptor {
     private StreamService requireService() {
         StreamService current = service;
         if (current == null) {
-            throw new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED, "this proxy is starting; retry in a moment", null);
+            throw StreamException.Unavailable.notApplied("this proxy is starting; retry in a moment");
         }
         if (shutDown) {
             throw shuttingDown(Outcome.NOT_APPLIED);

@@ -9,7 +9,6 @@ import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
@@ -112,8 +111,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     private void onClosed(@Nullable Throwable closeFailure) {
         Throwable failure = closeFailure != null
                 ? closeFailure
-                : new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED, "this proxy is shutting down; retry at another proxy", null);
+                : StreamException.Unavailable.notApplied("this proxy is shutting down; retry at another proxy");
         responses.endWith(CompletableFuture.failedFuture(failure));
     }
 

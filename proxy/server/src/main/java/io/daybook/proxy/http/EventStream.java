@@ -25,7 +25,6 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.netty.util.AttributeKey;
 import java.util.EnumSet;
 import java.util.OptionalLong;
@@ -215,7 +214,7 @@ final class EventStream {
             return known;
         }
         LOG.error("an event stream failed", failure);
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "the proxy had an internal error, which it has logged; reconnect", null);
+        return StreamException.Unavailable.notApplied(
+                "the proxy had an internal error, which it has logged; reconnect");
     }
 }

@@ -77,10 +77,7 @@ final class AppendsByName implements Appends {
 
     private Promise<Void> openOnLoop(Target target) {
         Loop loop = loops.of(target.id());
-        return Async.on(loop, () -> {
-            switchTo(open.apply(target));
-            return loop.completed(null);
-        });
+        return Async.run(loop, () -> switchTo(open.apply(target)));
     }
 
     private void callOrQueue(Consumer<Appends> call) {

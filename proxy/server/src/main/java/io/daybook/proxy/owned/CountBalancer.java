@@ -32,9 +32,7 @@ final class CountBalancer {
     /** Nor is one below this fraction of the mean, which hashing alone causes. */
     private static final int DIFFERENCE_DIVISOR = 10;
 
-    private final OwnershipTables tables;
-    private final Placement placement;
-    private final RegisteredProxies registered;
+    private final OwnershipContext context;
     private final Loop loop;
     private final PeriodicTask rounds;
     private Map<String, Peer> peers = Map.of();
@@ -44,11 +42,9 @@ final class CountBalancer {
 
     private record Candidate(OwnershipTable table, OwnedStream stream, boolean prefersPeer) {}
 
-    CountBalancer(OwnershipTables tables, Placement placement, RegisteredProxies registered, Loop loop) {
-        this.tables = tables;
-        this.placement = placement;
-        this.registered = registered;
-        this.loop = loop;
+    CountBalancer(OwnershipContext context) {
+        this.context = context;
+        this.loop = context.loop();
         this.rounds = new PeriodicTask(loop, "balancing the number of streams", INTERVAL, this::balance);
     }
 
@@ -61,8 +57,8 @@ final class CountBalancer {
     }
 
     private Promise<Void> balance() {
-        return placement
-                .states(tables::state)
+        return context.placement()
+                .states(context.tables()::state)
                 .thenCompose(
                         states -> states.size() == 1 || states.get(0).draining() ? forgetPeers() : balance(states));
     }
@@ -87,7 +83,7 @@ final class CountBalancer {
     private void updatePeers(List<ProxyState> states) {
         Map<String, Peer> next = new TreeMap<>();
         for (ProxyState state : states.subList(1, states.size())) {
-            Registration latest = registered.all().stream()
+            Registration latest = context.registered().all().stream()
                     .filter(each -> each.address().equals(state.address()))
                     .max(Comparator.comparingLong(Registration::createdMillis))
                     .orElse(null);
@@ -130,7 +126,8 @@ final class CountBalancer {
         }
         long availableNanos = Objects.requireNonNull(peers.get(to)).availableNanos();
         List<String> both = List.of(self, to);
-        return tables.collect(table -> table.owned().stream()
+        return context.tables()
+                .collect(table -> table.owned().stream()
                         .filter(stream -> stream.acquiredNanos - availableNanos < 0)
                         .map(stream -> new Candidate(
                                 table,
@@ -152,7 +149,8 @@ final class CountBalancer {
                             loop,
                             chosen,
                             StreamTransfers.parallelism(chosen.size()),
-                            () -> !rounds.isClosed() && placement.others().contains(to),
+                            () -> !rounds.isClosed()
+                                    && context.placement().others().contains(to),
                             each -> Async.on(
                                     each.table().loop(), () -> each.table().rebalance(each.stream(), to)));
                 })

@@ -5,7 +5,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
-import io.daybook.namespace.Namespace;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.List;
@@ -28,9 +27,7 @@ final class CutOffDetector {
     private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(500);
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(2);
 
-    private final Namespace namespace;
-    private final RegisteredProxies registered;
-    private final OtherProxies proxies;
+    private final OwnershipContext context;
     private final StreamTransfers transfers;
     private final Duration interval;
     private final Loop loop;
@@ -39,19 +36,11 @@ final class CutOffDetector {
     // Null unless the last check has contradicted the current state.
     private @Nullable Deadline confirmation;
 
-    CutOffDetector(
-            Namespace namespace,
-            RegisteredProxies registered,
-            OtherProxies proxies,
-            StreamTransfers transfers,
-            Duration interval,
-            Loop loop) {
-        this.namespace = namespace;
-        this.registered = registered;
-        this.proxies = proxies;
+    CutOffDetector(OwnershipContext context, StreamTransfers transfers, Duration interval) {
+        this.context = context;
         this.transfers = transfers;
         this.interval = interval;
-        this.loop = loop;
+        this.loop = context.loop();
         this.checks = new PeriodicTask(
                 loop,
                 "the check of the bookies",
@@ -82,13 +71,13 @@ final class CutOffDetector {
     }
 
     private Promise<Boolean> appearsCutOff() {
-        List<String> others = registered.addresses().stream()
+        List<String> others = context.registered().addresses().stream()
                 .filter(address -> !address.equals(transfers.url()))
                 .toList();
         if (others.isEmpty()) {
             return loop.completed(false);
         }
-        return loop.<Boolean>adopt(namespace.reachesBookies())
+        return loop.<Boolean>adopt(context.namespace().reachesBookies())
                 .thenCompose(reached -> reached ? loop.completed(false) : anyCanStore(others))
                 .thenCompose(
                         witnessed -> witnessed && !transfers.isCutOff() ? canMoveStreams() : loop.completed(witnessed));
@@ -100,15 +89,21 @@ final class CutOffDetector {
                         loop,
                         others,
                         others.size(),
-                        other -> loop.<Boolean>adopt(proxies.canStore(other))
-                                .recoverWith(StreamException.class, lost -> proxies.canStore(other))
+                        other -> loop.<Boolean>adopt(context.proxies().canStore(other))
+                                .recoverWith(
+                                        StreamException.class,
+                                        lost -> context.proxies().canStore(other))
                                 .recover(StreamException.class, unreachable -> false))
                 .thenApply(responses -> responses.contains(true));
     }
 
     /** No stream can move without the metadata store. */
     private Promise<Boolean> canMoveStreams() {
-        return Async.withTimeout(loop, METADATA_TIMEOUT, "listing the processes", namespace.processes())
+        return Async.withTimeout(
+                        loop,
+                        METADATA_TIMEOUT,
+                        "listing the processes",
+                        context.namespace().processes())
                 .thenApply(listed -> true)
                 .recover(Exception.class, unavailable -> false);
     }

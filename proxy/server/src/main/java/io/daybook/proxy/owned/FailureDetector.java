@@ -4,7 +4,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Counter;
-import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.namespace.ProcessRegistry.Verdict;
@@ -38,8 +37,7 @@ final class FailureDetector {
     private static final int WARNING_BACKOFF_TICKS = 4;
 
     private final ProcessRegistry registry;
-    private final OtherProxies proxies;
-    private final String self;
+    private final OwnershipContext context;
     private final Duration responseTimeout;
     private final Duration interval;
     private final Loop loop;
@@ -52,31 +50,24 @@ final class FailureDetector {
     private final Map<String, Peer> observed = new TreeMap<>();
     private long tickNanos;
 
-    FailureDetector(
-            Namespace namespace,
-            OwnershipTables tables,
-            OtherProxies proxies,
-            String self,
-            Duration failureTimeout,
-            Loop loop) {
-        this.registry = namespace.registry();
-        this.proxies = proxies;
-        this.self = self;
+    FailureDetector(OwnershipContext context, Duration failureTimeout) {
+        this.registry = context.namespace().registry();
+        this.context = context;
         this.responseTimeout = failureTimeout.dividedBy(2);
         this.interval = responseTimeout.dividedBy(MISSED_PINGS_MAX);
-        this.loop = loop;
-        this.stalls = new StallMonitor(tables, responseTimeout, loop);
+        this.loop = context.loop();
+        this.stalls = new StallMonitor(context.tables(), responseTimeout, loop);
         this.limit = new EvictionLimit(loop.clock());
         this.ticks = new PeriodicTask(loop, "pinging other proxies", interval, this::tick);
-        this.challenges = namespace.metrics().counter("daybook.proxy.challenges");
-        this.evictions = namespace.metrics().counter("daybook.proxy.evictions");
-        this.returns = namespace.metrics().counter("daybook.proxy.returns");
+        this.challenges = context.namespace().metrics().counter("daybook.proxy.challenges");
+        this.evictions = context.namespace().metrics().counter("daybook.proxy.evictions");
+        this.returns = context.namespace().metrics().counter("daybook.proxy.returns");
         this.tickNanos = loop.clock().nanos();
     }
 
-    void start(RegisteredProxies registered) {
-        registered.addListener(this::onChange);
-        onChange(registered.all(), List.of());
+    void start() {
+        context.registered().addListener(this::onChange);
+        onChange(context.registered().all(), List.of());
         registry.allowEviction(responseTimeout, stalls::check, returns::increment);
         stalls.start();
         ticks.trigger();
@@ -97,7 +88,7 @@ final class FailureDetector {
         List<Registration> next = current.stream()
                 .filter(each -> each.evictable() && !each.instanceId().equals(registry.instanceId()))
                 .sorted(Comparator.comparing(
-                                (Registration each) -> each.address().compareTo(self) < 0)
+                                (Registration each) -> each.address().compareTo(context.self()) < 0)
                         .thenComparing(Registration::address))
                 .limit(OBSERVED_MAX)
                 .toList();
@@ -177,7 +168,7 @@ final class FailureDetector {
 
         private void ping(boolean mayRepeat) {
             pinging = true;
-            loop.<PingResult>adopt(proxies.ping(address)).onComplete(this::onResponse, failure -> {
+            loop.<PingResult>adopt(context.proxies().ping(address)).onComplete(this::onResponse, failure -> {
                 pinging = false;
                 lastFailure = " (%s)".formatted(failure.getMessage());
                 if (health == Health.STALLED) {

@@ -2,7 +2,6 @@ package io.daybook.proxy.owned;
 
 import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -73,11 +72,8 @@ final class OpenBackoff {
             return null;
         }
         long millis = (entry.untilNanos() - clock.nanos()) / 1_000_000 + 1;
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
-                "stream %s could not be opened, and will be retried in %d ms: %s"
-                        .formatted(stream, millis, entry.reason()),
-                null);
+        return StreamException.Unavailable.notApplied("stream %s could not be opened, and will be retried in %d ms: %s"
+                .formatted(stream, millis, entry.reason()));
     }
 
     /** Forgets the streams whose backoff ended long ago. */

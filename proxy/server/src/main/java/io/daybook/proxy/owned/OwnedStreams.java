@@ -70,6 +70,7 @@ public final class OwnedStreams implements AutoCloseable {
     private final Quotas.Rates rates;
     private final List<StreamShard> shards;
     private final OwnershipTables tables;
+    private final OwnershipContext context;
     private final StreamTransfers transfers;
     private final Balancer balancer;
     private final PeriodicTask cleanup;
@@ -133,9 +134,10 @@ public final class OwnedStreams implements AutoCloseable {
         }
         this.shards = List.copyOf(allShards);
         this.tables = new OwnershipTables(allTables, loops);
-        this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
-        this.countBalancer = new CountBalancer(tables, placement, registered, main);
-        this.readerRecovery = new RecoveryForReaders(namespace, registered, tables, main);
+        this.context = new OwnershipContext(namespace, self, proxies, registered, placement, tables, main);
+        this.transfers = new StreamTransfers(context);
+        this.countBalancer = new CountBalancer(context);
+        this.readerRecovery = new RecoveryForReaders(context);
         this.balancer = new Balancer(tables, placement, main);
         Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
         this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
@@ -281,12 +283,10 @@ public final class OwnedStreams implements AutoCloseable {
      * @param failureTimeout how long a proxy can be silent before it is evicted
      */
     public void detectFailures(Duration failureTimeout) {
-        Loop main = loops.of(0);
-        FailureDetector created = new FailureDetector(namespace, tables, proxies, self, failureTimeout, main);
+        FailureDetector created = new FailureDetector(context, failureTimeout);
         detector = created;
-        main.run(() -> created.start(registered));
-        CutOffDetector bookieChecks =
-                new CutOffDetector(namespace, registered, proxies, transfers, failureTimeout, main);
+        context.loop().run(created::start);
+        CutOffDetector bookieChecks = new CutOffDetector(context, transfers, failureTimeout);
         cutOffDetector = bookieChecks;
         bookieChecks.start();
     }
@@ -366,7 +366,7 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
-        return submit(stream, Appends.bytes(records), true, writer -> writer.append(records, options));
+        return submit(stream, Appends.bytes(records), writer -> writer.append(records, options));
     }
 
     /**
@@ -434,27 +434,27 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
     public CompletableFuture<Long> lastSequence(Target stream, long producer) {
-        return submit(stream, 0, true, writer -> writer.lastSequence(producer));
+        return submit(stream, 0, writer -> writer.lastSequence(producer));
     }
 
     /** Calls {@link StreamWriter#resolve} on the stream's writer. */
     public CompletableFuture<Optional<AppendResult>> resolve(Target stream, AppendAttempt attempt) {
-        return submit(stream, 0, true, writer -> writer.resolve(attempt));
+        return submit(stream, 0, writer -> writer.resolve(attempt));
     }
 
     /** Calls {@link StreamWriter#barrier} on the stream's writer. */
     public CompletableFuture<Long> barrier(Target stream) {
-        return submit(stream, 0, true, StreamWriter::barrier);
+        return submit(stream, 0, StreamWriter::barrier);
     }
 
     /** Calls {@link StreamWriter#fence} on the stream's writer. */
     public CompletableFuture<Long> fence(Target stream, long value) {
-        return submit(stream, 0, true, writer -> writer.fence(value));
+        return submit(stream, 0, writer -> writer.fence(value));
     }
 
     /** Calls {@link StreamWriter#execute} on the stream's writer. */
     public CompletableFuture<Long> execute(Target stream, WriterCommand command) {
-        return submit(stream, 0, true, writer -> writer.execute(command));
+        return submit(stream, 0, writer -> writer.execute(command));
     }
 
     /** Acquires a stream from any owner, and makes the caller its leader; see {@link WriterClaim#forClient}. */
@@ -479,22 +479,22 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Seals a stream, which permanently prevents further appends. */
     public CompletableFuture<Void> seal(Target stream) {
-        return submit(stream, 0, true, StreamWriter::seal);
+        return submit(stream, 0, StreamWriter::seal);
     }
 
     /** Seals a stream, and describes the same stream afterwards. */
     public CompletableFuture<StreamInfo> sealAndDescribe(Target stream) {
-        return submit(stream, 0, true, writer -> writer.seal().thenApply(done -> writer.stream()))
+        return submit(stream, 0, writer -> writer.seal().thenApply(done -> writer.stream()))
                 .thenCompose(id -> namespace.stream(stream.name(), id, OptionalLong.empty())
                         .describe());
     }
 
     private <T> CompletableFuture<T> submit(
-            Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
+            Target stream, long bytes, Function<StreamWriter, CompletableFuture<T>> step) {
         if (stream.id() == 0) {
-            return Futures.own(withId(stream, bytes, target -> submit(target, bytes, mayRetry, step)));
+            return Futures.own(withId(stream, bytes, target -> submit(target, bytes, step)));
         }
-        return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, false, step);
+        return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, true, false, step);
     }
 
     /** Returns the URL of this proxy, which is recorded as the owner of its streams. */

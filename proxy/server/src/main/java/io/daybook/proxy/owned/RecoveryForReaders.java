@@ -5,7 +5,6 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamException;
@@ -40,20 +39,16 @@ final class RecoveryForReaders {
     /** How long one stream can hold up the others. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(1);
 
-    private final Namespace namespace;
-    private final RegisteredProxies registered;
-    private final OwnershipTables tables;
+    private final OwnershipContext context;
     private final Loop loop;
     private final PeriodicTask scans;
     // Separate, so that streams which cannot be recovered do not delay a failover.
     private final PeriodicTask ownerlessScans;
     private Deadline failoverEnd;
 
-    RecoveryForReaders(Namespace namespace, RegisteredProxies registered, OwnershipTables tables, Loop loop) {
-        this.namespace = namespace;
-        this.registered = registered;
-        this.tables = tables;
-        this.loop = loop;
+    RecoveryForReaders(OwnershipContext context) {
+        this.context = context;
+        this.loop = context.loop();
         this.failoverEnd = Deadline.after(loop.clock(), Duration.ZERO);
         this.scans = new PeriodicTask(
                 loop,
@@ -68,7 +63,7 @@ final class RecoveryForReaders {
     }
 
     void start() {
-        registered.addListener((current, ended) -> {
+        context.registered().addListener((current, ended) -> {
             if (!ended.isEmpty()) {
                 failoverEnd = Deadline.after(loop.clock(), FAILOVER_TIME);
                 scans.trigger();
@@ -85,14 +80,14 @@ final class RecoveryForReaders {
 
     private Promise<Void> scan() {
         return forStreamsBeingRead(owner -> owner.filter(this::isFailedProxy).isPresent(), target -> {
-            OwnershipTable table = tables.of(target.id());
+            OwnershipTable table = context.tables().of(target.id());
             return Async.on(table.loop(), () -> acquire(table, target));
         });
     }
 
     private Promise<Void> forStreamsBeingRead(
             Predicate<Optional<StreamOwner>> owners, Function<Target, Promise<Void>> recovery) {
-        return loop.<Map<StreamId, String>>adopt(namespace.cache().streamsBeingRead(owners))
+        return loop.<Map<StreamId, String>>adopt(context.namespace().cache().streamsBeingRead(owners))
                 .thenCompose(streams -> Async.forEach(
                         loop,
                         streams.entrySet(),
@@ -102,12 +97,12 @@ final class RecoveryForReaders {
     }
 
     private boolean isFailedProxy(StreamOwner owner) {
-        return Redirects.isProxy(owner.address()) && !registered.contains(owner.instanceId());
+        return Redirects.isProxy(owner.address()) && !context.registered().contains(owner.instanceId());
     }
 
     /** A writer that gives up leaves an open segment. The stream is not acquired, because a direct writer may return to it. */
     private Promise<Void> recoverOwnerless(Target target) {
-        return loop.<Void>adopt(namespace.cache().recoverIfOwnerless(new StreamId(target.id())))
+        return loop.<Void>adopt(context.namespace().cache().recoverIfOwnerless(new StreamId(target.id())))
                 .recover(StreamException.class, failure -> {
                     LOG.debug("stream {} was not recovered: {}", target.name(), failure.getMessage());
                     return null;

@@ -22,8 +22,8 @@ public final class Refusals {
 
     /** Returns the failure of a proxy that is draining or shutting down. */
     static StreamException draining() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "this proxy does not accept streams at the moment; use another proxy", null);
+        return StreamException.Unavailable.notApplied(
+                "this proxy does not accept streams at the moment; use another proxy");
     }
 
     /**

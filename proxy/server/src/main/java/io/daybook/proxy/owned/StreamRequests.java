@@ -6,7 +6,6 @@ import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
@@ -34,7 +33,7 @@ public final class StreamRequests {
     public CompletableFuture<LogStream> open(String name, long id) {
         return namespace.open(name).thenApply(found -> {
             if (id != 0 && id != found.id().value()) {
-                throw replaced(name);
+                throw StreamDirectory.replaced(name);
             }
             return found;
         });
@@ -54,32 +53,9 @@ public final class StreamRequests {
                 : namespace.stream(name, new StreamId(id), nameVersion).rename(next);
     }
 
-    /**
-     * Changes the configuration from {@code before} to {@code after}. Fails with Invalid if the current configuration
-     * equals neither of them.
-     */
-    public CompletableFuture<StreamInfo> configure(
-            String name, long id, StreamConfig before, StreamConfig after, OptionalLong nameVersion) {
-        return open(name, id, nameVersion)
-                .thenCompose(stream -> stream.configure(current -> {
-                    if (!current.equals(before) && !current.equals(after)) {
-                        throw new StreamException.Invalid(
-                                "another request has changed the configuration of stream %s; read it again and retry"
-                                        .formatted(name));
-                    }
-                    return after;
-                }));
-    }
-
     /** Deletes a cursor, and completes with whether it existed. */
     public CompletableFuture<Boolean> deleteCursor(String name, long id, String cursor, OptionalLong nameVersion) {
         return open(name, id, nameVersion).thenCompose(stream -> stream.deleteCursor(cursor));
-    }
-
-    /** Truncates a stream for a client that does not send its time. */
-    public CompletableFuture<StreamInfo> truncate(
-            String name, long id, StartPosition before, boolean fixedPositionOnly) {
-        return truncate(name, id, before, fixedPositionOnly, OptionalLong.empty());
     }
 
     /**
@@ -136,10 +112,5 @@ public final class StreamRequests {
 
     private CompletableFuture<LogStream> open(String name, long id, OptionalLong nameVersion) {
         return open(name, id).thenApply(found -> namespace.stream(name, found.id(), nameVersion));
-    }
-
-    /** Returns the failure of a request whose name now refers to another stream. */
-    static StreamException replaced(String name) {
-        return StreamDirectory.replaced(name);
     }
 }

@@ -3,6 +3,7 @@ package io.daybook.proxy.owned;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamException;
@@ -238,7 +239,7 @@ final class StreamShard {
                 waiting.forEach(this::serve);
             } else {
                 Throwable refusal =
-                        failure instanceof StreamException.NotFound ? StreamRequests.replaced(target.name()) : failure;
+                        failure instanceof StreamException.NotFound ? StreamDirectory.replaced(target.name()) : failure;
                 waiting.forEach(each -> each.response().completeExceptionally(refusal));
             }
         });

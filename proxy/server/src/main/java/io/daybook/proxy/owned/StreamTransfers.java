@@ -4,13 +4,11 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
-import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.WriterClaim;
 import java.time.Duration;
@@ -45,11 +43,8 @@ public final class StreamTransfers {
     /** How long an offer waits behind other recoveries before it is accepted in advance. */
     private static final Duration BACKLOG_WAIT_MAX = Duration.ofSeconds(1);
 
-    private final OwnershipTables tables;
-    private final Namespace namespace;
-    private final String self;
+    private final OwnershipContext context;
     private final Placement placement;
-    private final OtherProxies proxies;
     private final Loop loop;
     // Changed only on the main loop. Each table has a copy for its own loop.
     private volatile boolean draining;
@@ -64,19 +59,10 @@ public final class StreamTransfers {
     /** A stream, and the table on whose loop it may be accessed. */
     private record Entry(OwnershipTable table, OwnedStream stream) {}
 
-    StreamTransfers(
-            OwnershipTables tables,
-            Namespace namespace,
-            String self,
-            Placement placement,
-            OtherProxies proxies,
-            Loop loop) {
-        this.tables = tables;
-        this.namespace = namespace;
-        this.self = self;
-        this.placement = placement;
-        this.proxies = proxies;
-        this.loop = loop;
+    StreamTransfers(OwnershipContext context) {
+        this.context = context;
+        this.placement = context.placement();
+        this.loop = context.loop();
     }
 
     /** Becomes the owner of a stream that has none. This is the receiving side of {@link OtherProxies#take}. */
@@ -88,11 +74,11 @@ public final class StreamTransfers {
             // The id of the stream selects its loop.
             // The id of an offered stream may be outdated. The offer then fails, and its sender opens the stream.
             CompletableFuture<StreamId> lookup = handedOver
-                    ? namespace.open(name).thenApply(LogStream::id)
-                    : namespace.cache().recentId(name);
+                    ? context.namespace().open(name).thenApply(LogStream::id)
+                    : context.namespace().cache().recentId(name);
             return loop.<StreamId>adopt(lookup).thenCompose(id -> {
                 Target target = Target.named(name).withId(id.value());
-                OwnershipTable table = tables.of(target.id());
+                OwnershipTable table = context.tables().of(target.id());
                 return Async.on(table.loop(), () -> take(table, target, handedOver));
             });
         });
@@ -140,7 +126,7 @@ public final class StreamTransfers {
     public Promise<Void> fetch(String name) {
         return run(() -> take(name, true).recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
-            return Redirects.isProxy(owner) ? proxies.give(owner, name, self) : loop.failed(other);
+            return Redirects.isProxy(owner) ? context.proxies().give(owner, name, context.self()) : loop.failed(other);
         }));
     }
 
@@ -153,11 +139,12 @@ public final class StreamTransfers {
                 .refresh()
                 .thenCompose(refreshed -> {
                     if (!placement.others().contains(to)) {
-                        throw unavailable("no proxy of this cluster is at %s".formatted(to));
+                        throw StreamException.Unavailable.notApplied("no proxy of this cluster is at %s".formatted(to));
                     }
-                    return tables.collect(table -> Stream.ofNullable(table.get(name))
-                            .map(stream -> new Entry(table, stream))
-                            .toList());
+                    return context.tables()
+                            .collect(table -> Stream.ofNullable(table.get(name))
+                                    .map(stream -> new Entry(table, stream))
+                                    .toList());
                 })
                 .thenCompose(found -> {
                     if (found.isEmpty()) {
@@ -176,7 +163,8 @@ public final class StreamTransfers {
                 })
                 .thenAccept(acceptor -> {
                     if (acceptor.isEmpty()) {
-                        throw unavailable("the proxy at %s does not accept streams at the moment".formatted(to));
+                        throw StreamException.Unavailable.notApplied(
+                                "the proxy at %s does not accept streams at the moment".formatted(to));
                     }
                 }));
     }
@@ -199,9 +187,10 @@ public final class StreamTransfers {
         Promise<Void> participants = notifyParticipants();
         return placement
                 .refresh()
-                .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
-                        .map(stream -> new Entry(table, stream))
-                        .toList()))
+                .thenCompose(refreshed -> context.tables()
+                        .collect(table -> table.owned().stream()
+                                .map(stream -> new Entry(table, stream))
+                                .toList()))
                 .thenCompose(owned -> Async.forEachWhile(
                         loop, owned, parallelism(owned.size()), () -> draining, this::handOverIfOwned))
                 .thenCompose(handedOver -> participants);
@@ -232,8 +221,8 @@ public final class StreamTransfers {
         return run(() -> {
             cutOff = next;
             updateDraining();
-            Promise<List<String>> active = tables.collect(table -> next ? table.activeNames() : List.of());
-            namespace.setCutOff(next);
+            Promise<List<String>> active = context.tables().collect(table -> next ? table.activeNames() : List.of());
+            context.namespace().setCutOff(next);
             Promise<Void> participants = notifyParticipants();
             return active.thenCompose(names -> Async.forEach(
                             loop,
@@ -250,7 +239,7 @@ public final class StreamTransfers {
                 .offer(name, placement.othersFor(name), true, loop)
                 .recoverWith(StreamException.Owned.class, other -> {
                     String owner = other.owner().address();
-                    return cutOff && owner.equals(self) && !deadline.expired(loop.clock())
+                    return cutOff && owner.equals(context.self()) && !deadline.expired(loop.clock())
                             ? Async.delay(loop, RELEASE_BACKOFF)
                                     .thenCompose(waited -> offerOnceReleased(name, deadline))
                             : loop.completed(owner);
@@ -265,13 +254,13 @@ public final class StreamTransfers {
     private void updateDraining() {
         boolean next = drainRequested || cutOff;
         draining = next;
-        tables.forEach(table -> table.draining = next);
+        context.tables().forEach(table -> table.draining = next);
         drainListener.accept(next);
     }
 
     /** Returns the URL of this proxy. */
     public String url() {
-        return self;
+        return context.self();
     }
 
     /** Reads the list of the proxies that are offered streams now, without waiting for the watch. */
@@ -321,10 +310,7 @@ public final class StreamTransfers {
     }
 
     private static StreamException notOwned(String name) {
-        return unavailable("this proxy does not own stream %s at the moment; retry shortly".formatted(name));
-    }
-
-    private static StreamException unavailable(String message) {
-        return new StreamException.Unavailable(Outcome.NOT_APPLIED, message, null);
+        return StreamException.Unavailable.notApplied(
+                "this proxy does not own stream %s at the moment; retry shortly".formatted(name));
     }
 }

@@ -35,13 +35,13 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
 
     @Override
     public Promise<List<NamespaceState>> read(MetaStore store, ClusterLayout cluster, Loop loop) {
-        return store.children(cluster.root() + "/cookies", loop)
+        return store.childrenOrEmpty(cluster.root() + "/cookies", loop)
                 .thenCompose(bookies -> ClusterBinding.namespaces(store, cluster, streamRoot, loop)
                         .thenCompose(layouts -> Async.map(
                                 loop,
                                 layouts,
                                 PARALLELISM,
-                                layout -> unplaceable(store, layout, bookies == null ? 0 : bookies.size(), loop)
+                                layout -> unplaceable(store, layout, bookies.size(), loop)
                                         .thenCompose(streams -> new DutyReports(store, layout, loop)
                                                 .read()
                                                 .thenCompose(
@@ -64,12 +64,12 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
             List<UnplaceableStream> unplaceable,
             List<DutyReport> reports,
             Loop loop) {
-        return store.children(layout.streams(), loop)
+        return store.childrenOrEmpty(layout.streams(), loop)
                 .thenCompose(buckets -> store.get(layout.leader(), loop)
                         .thenCompose(leader -> Instances.registered(store, layout, loop)
                                 .thenApply(instances -> new NamespaceState(
                                         layout.name(),
-                                        buckets != null && !buckets.isEmpty(),
+                                        !buckets.isEmpty(),
                                         leader == null ? null : new String(leader.data(), StandardCharsets.UTF_8),
                                         proxies(instances),
                                         unplaceable,

@@ -41,7 +41,6 @@ import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.proxy.wire.TokenFile;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -286,7 +285,7 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     private static StreamException notReady() {
-        return new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
+        return StreamException.Unavailable.notApplied("this proxy is starting; retry shortly");
     }
 
     private HttpResponse measure(HttpService next, ServiceRequestContext context, HttpRequest request)

@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
@@ -12,8 +13,7 @@ import java.util.function.Supplier;
  * A cursor that this proxy holds for a client. A move fails with Unavailable if the proxy is cut off from the bookies, or cannot yet read
  * up to a valid offset, so that the client retries it. Thread-safe.
  */
-record CheckedCursor(StreamCursor held, LogStream stream, StartPositionCheck positionCheck, ReadGate gate)
-        implements StreamCursor {
+record CheckedCursor(StreamCursor held, LogStream stream, EndOffsets ends, ReadGate gate) implements StreamCursor {
     @Override
     public CompletableFuture<Void> commit(long offset) {
         return move(offset, () -> held.commit(offset));
@@ -26,12 +26,11 @@ record CheckedCursor(StreamCursor held, LogStream stream, StartPositionCheck pos
 
     private CompletableFuture<Void> move(long offset, Supplier<CompletableFuture<Void>> move) {
         return gate.commit(() -> move.get()
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.OffsetBeyondTail
-                        ? positionCheck
-                                .isBeyondTail(stream, offset)
+                .exceptionallyCompose(Futures.on(
+                        StreamException.OffsetBeyondTail.class,
+                        failure -> ends.isBeyondEnd(stream, offset)
                                 .thenCompose(beyond -> CompletableFuture.<Void>failedFuture(
-                                        beyond ? failure : StartPositionCheck.outdated(stream, offset)))
-                        : CompletableFuture.failedFuture(failure)));
+                                        beyond ? failure : StartPositionCheck.outdated(stream, offset))))));
     }
 
     @Override

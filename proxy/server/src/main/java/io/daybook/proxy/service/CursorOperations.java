@@ -2,6 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.MetadataCache;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.follow.TailWait;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
@@ -16,7 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The operations on cursors. See {@link StreamService} for what all operations have in common. */
 public final class CursorOperations {
@@ -28,11 +31,11 @@ public final class CursorOperations {
     private final Loop loop;
     private final Dispatcher dispatcher;
     private final SerialQueues commits;
-    private final StartPositionCheck positionCheck;
+    private final EndOffsets ends;
     private final ReadGate gate;
 
-    CursorOperations(ProxyComponents serving, Dispatcher dispatcher, StartPositionCheck positionCheck, ReadGate gate) {
-        this.positionCheck = positionCheck;
+    CursorOperations(ProxyComponents serving, Dispatcher dispatcher, EndOffsets ends, ReadGate gate) {
+        this.ends = ends;
         this.gate = gate;
         this.requests = serving.streams();
         this.cache = serving.namespace().cache();
@@ -43,29 +46,20 @@ public final class CursorOperations {
 
     /** Lists the cursors of a stream, sorted by name. Unlike {@link #listWithLag}, this needs no bookies. */
     public CompletableFuture<List<CursorInfo>> list(Caller caller, StreamRef stream) {
-        return dispatcher.run(
-                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(LogStream::cursors));
+        return run(caller, stream, (found, cleanup) -> found.cursors());
     }
 
     /** Lists the cursors of a stream with their lag, sorted by name. */
     public CompletableFuture<List<CursorStatus>> listWithLag(Caller caller, StreamRef stream) {
-        return dispatcher.run(
+        return run(
                 caller,
-                Action.CURSOR,
                 stream,
-                cleanup -> open(stream)
-                        .thenCompose(found -> found.cursors()
-                                .thenCombine(
-                                        found.tail(),
-                                        (cursors, tail) -> cursors.stream()
-                                                .map(cursor -> status(cursor, tail))
-                                                .toList())));
+                (found, cleanup) -> found.cursors().thenCombine(found.tail(), CursorOperations::statuses));
     }
 
     /** Returns one cursor with its lag. Fails with NotFound. */
     public CompletableFuture<CursorStatus> get(Caller caller, StreamRef stream, String cursor) {
-        return dispatcher.run(
-                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> get(found, cursor)));
+        return run(caller, stream, (found, cleanup) -> get(found, cursor));
     }
 
     /**
@@ -73,19 +67,12 @@ public final class CursorOperations {
      * say to take it over. The adapter releases the cursor.
      */
     public CompletableFuture<StreamCursor> hold(Caller caller, StreamRef stream, String cursor, CursorOptions options) {
-        return dispatcher.run(
-                caller,
-                Action.CURSOR,
-                stream,
-                cleanup -> open(stream)
-                        .thenCompose(found ->
-                                acquire(found, cursor, options, cleanup).thenApply(held -> checked(held, found))));
+        return acquire(caller, stream, found -> found.openCursor(cursor, options), StreamCursor::close);
     }
 
     /** Returns the lease epoch of a cursor, or 0 if it does not exist. */
     public CompletableFuture<Long> epoch(Caller caller, StreamRef stream, String cursor) {
-        return dispatcher.run(
-                caller, Action.CURSOR, stream, cleanup -> open(stream).thenCompose(found -> found.cursorEpoch(cursor)));
+        return run(caller, stream, (found, cleanup) -> found.cursorEpoch(cursor));
     }
 
     /**
@@ -94,16 +81,8 @@ public final class CursorOperations {
      */
     public CompletableFuture<StreamCursor> takeOver(
             Caller caller, StreamRef stream, String cursor, CursorOptions options, long expectedEpoch) {
-        return dispatcher.run(
-                caller,
-                Action.CURSOR,
-                stream,
-                cleanup -> open(stream)
-                        .thenCompose(found -> releaseIfAbandoned(
-                                        found.takeOverCursor(cursor, options, expectedEpoch),
-                                        cleanup,
-                                        StreamCursor::close)
-                                .thenApply(held -> checked(held, found))));
+        return acquire(
+                caller, stream, found -> found.takeOverCursor(cursor, options, expectedEpoch), StreamCursor::close);
     }
 
     /**
@@ -114,16 +93,11 @@ public final class CursorOperations {
      */
     public CompletableFuture<StreamCursor> resume(
             Caller caller, StreamRef stream, String cursor, CursorOptions options, long leaseEpoch) {
-        return dispatcher.run(
+        return acquire(
                 caller,
-                Action.CURSOR,
                 stream,
-                cleanup -> open(stream)
-                        .thenCompose(found -> releaseIfAbandoned(
-                                        found.resumeCursor(cursor, options, leaseEpoch),
-                                        cleanup,
-                                        StreamCursor::releaseUnlessResumed)
-                                .thenApply(held -> checked(held, found))));
+                found -> found.resumeCursor(cursor, options, leaseEpoch),
+                StreamCursor::releaseUnlessResumed);
     }
 
     /**
@@ -164,22 +138,29 @@ public final class CursorOperations {
                 cleanup -> requests.deleteCursor(stream.name(), stream.idOrZero(), cursor, nameVersion));
     }
 
-    private StreamCursor checked(StreamCursor held, LogStream stream) {
-        return new CheckedCursor(held, stream, positionCheck, gate);
+    private <T> CompletableFuture<T> run(
+            Caller caller, StreamRef stream, BiFunction<LogStream, Cleanup, CompletableFuture<T>> body) {
+        return dispatcher.run(
+                caller,
+                Action.CURSOR,
+                stream,
+                cleanup -> open(stream).thenCompose(found -> body.apply(found, cleanup)));
     }
 
-    private static CompletableFuture<StreamCursor> acquire(
-            LogStream stream, String cursor, CursorOptions options, Cleanup cleanup) {
-        return releaseIfAbandoned(stream.openCursor(cursor, options), cleanup, StreamCursor::close);
-    }
-
-    private static CompletableFuture<StreamCursor> releaseIfAbandoned(
-            CompletableFuture<StreamCursor> acquired, Cleanup cleanup, Consumer<StreamCursor> release) {
-        cleanup.add(() -> {
-            acquired.cancel(false);
-            acquired.thenAccept(release);
+    /** @param release gives the cursor up if the request has been abandoned */
+    private CompletableFuture<StreamCursor> acquire(
+            Caller caller,
+            StreamRef stream,
+            Function<LogStream, CompletableFuture<StreamCursor>> acquisition,
+            Consumer<StreamCursor> release) {
+        return run(caller, stream, (found, cleanup) -> {
+            CompletableFuture<StreamCursor> acquired = acquisition.apply(found);
+            cleanup.add(() -> {
+                acquired.cancel(false);
+                acquired.thenAccept(release);
+            });
+            return acquired.thenApply(held -> new CheckedCursor(held, found, ends, gate));
         });
-        return acquired;
     }
 
     /**
@@ -196,9 +177,8 @@ public final class CursorOperations {
                         cleanup.add(reader);
                         return TailWait.await(reader, offset, COMMIT_TAIL_WAIT, loop);
                     })
-                    .thenCompose(reached -> reached
-                            ? CompletableFuture.completedFuture(false)
-                            : positionCheck.isBeyondTail(stream, offset))
+                    .thenCompose(reached ->
+                            reached ? CompletableFuture.completedFuture(false) : ends.isBeyondEnd(stream, offset))
                     .thenAccept(beyond -> {
                         if (beyond) {
                             throw new StreamException.OffsetBeyondTail(
@@ -224,6 +204,10 @@ public final class CursorOperations {
                                         "stream %s has no cursor '%s'; commit an offset to create it"
                                                 .formatted(stream.name(), cursor))),
                                 tail));
+    }
+
+    private static List<CursorStatus> statuses(List<CursorInfo> cursors, long tail) {
+        return cursors.stream().map(cursor -> status(cursor, tail)).toList();
     }
 
     private static CursorStatus status(CursorInfo cursor, long tail) {

@@ -3,6 +3,8 @@ package io.daybook.proxy.service;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.MetaException;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.concurrent.CompletableFuture;
@@ -15,15 +17,27 @@ import java.util.function.Function;
  */
 final class Dispatcher {
     private final Namespace namespace;
+    private final StreamRequests requests;
 
     Dispatcher(Namespace namespace) {
         this.namespace = namespace;
+        this.requests = new StreamRequests(namespace);
     }
 
     /** Runs an operation on an existing stream. If the stream was renamed, the failure reports its new name. */
     <T> CompletableFuture<T> run(
             Caller caller, Action action, StreamRef stream, Function<Cleanup, CompletableFuture<T>> body) {
         return run(caller, action, stream.name(), cleanup -> reportRename(stream, body.apply(cleanup)));
+    }
+
+    /** Looks a stream up, and runs an operation on it. */
+    <T> CompletableFuture<T> runOn(
+            Caller caller, Action action, StreamRef stream, Function<LogStream, CompletableFuture<T>> body) {
+        return run(
+                caller,
+                action,
+                stream,
+                cleanup -> requests.open(stream.name(), stream.idOrZero()).thenCompose(body));
     }
 
     /** Runs an operation. For {@code name}, see {@link Caller#authorize}. */

@@ -7,7 +7,6 @@ import io.daybook.proxy.follow.TailWait;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -17,17 +16,7 @@ import java.util.function.Function;
  *
  * <p>Thread safety: thread-safe.
  */
-final class StartPositionCheck {
-    private final EndOffsets ends;
-
-    StartPositionCheck(EndOffsets ends) {
-        this.ends = ends;
-    }
-
-    /** See {@link EndOffsets#isBeyondEnd}. */
-    CompletableFuture<Boolean> isBeyondTail(LogStream stream, long offset) {
-        return ends.isBeyondEnd(stream, offset);
-    }
+record StartPositionCheck(EndOffsets ends) {
 
     /**
      * Runs a read that starts at {@code from}. If the read rejects a valid position, it is repeated once with a newer view,
@@ -36,7 +25,7 @@ final class StartPositionCheck {
     <T> CompletableFuture<T> run(View view, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return read.apply(view)
                 .exceptionallyCompose(failure -> rejects(failure, from)
-                        ? isBeyondTail(view.stream(), from.value())
+                        ? ends.isBeyondEnd(view.stream(), from.value())
                                 .thenCompose(beyond ->
                                         beyond ? CompletableFuture.failedFuture(failure) : repeat(view, from, read))
                         : CompletableFuture.failedFuture(failure));
@@ -58,10 +47,8 @@ final class StartPositionCheck {
 
     /** Returns the retriable failure for a valid offset that this proxy does not see yet. */
     static StreamException outdated(LogStream stream, long offset) {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED,
+        return StreamException.Unavailable.notApplied(
                 "offset %d of stream %s is valid, but this proxy cannot read it yet; retry the request"
-                        .formatted(offset, stream.name()),
-                null);
+                        .formatted(offset, stream.name()));
     }
 }

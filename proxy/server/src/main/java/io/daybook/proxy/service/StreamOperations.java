@@ -96,14 +96,12 @@ public final class StreamOperations {
 
     /** Describes a stream, with its configuration and committed tail. */
     public CompletableFuture<StreamInfo> describe(Caller caller, StreamRef stream) {
-        return dispatcher.run(
-                caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::describe));
+        return dispatcher.runOn(caller, Action.DESCRIBE, stream, LogStream::describe);
     }
 
     /** Returns the first and the last transaction id of a stream. */
     public CompletableFuture<TxidRange> txids(Caller caller, StreamRef stream) {
-        return dispatcher.run(
-                caller, Action.DESCRIBE, stream, cleanup -> open(stream).thenCompose(LogStream::txids));
+        return dispatcher.runOn(caller, Action.DESCRIBE, stream, LogStream::txids);
     }
 
     /** Returns the id of a stream. Unlike {@link #describe}, this needs no bookies. */
@@ -225,17 +223,12 @@ public final class StreamOperations {
 
     /** Requests key compaction up to the current tail, and does not wait for it. */
     public CompletableFuture<StreamInfo> requestCompaction(Caller caller, StreamRef stream) {
-        return dispatcher.run(
-                caller, Action.COMPACT, stream, cleanup -> open(stream).thenCompose(LogStream::requestCompaction));
+        return dispatcher.runOn(caller, Action.COMPACT, stream, LogStream::requestCompaction);
     }
 
     /** Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. */
     public CompletableFuture<StreamInfo> forceClose(Caller caller, StreamRef stream, long segment) {
-        return dispatcher.run(
-                caller,
-                Action.FORCE_CLOSE,
-                stream,
-                cleanup -> open(stream).thenCompose(found -> found.forceClose(segment)));
+        return dispatcher.runOn(caller, Action.FORCE_CLOSE, stream, found -> found.forceClose(segment));
     }
 
     private CompletableFuture<LogStream> open(StreamRef stream) {

@@ -40,10 +40,9 @@ public final class StreamService {
         this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
         this.ends = new EndOffsets(serving, writes.owners());
-        StartPositionCheck positionCheck = new StartPositionCheck(ends);
         ReadGate gate = new ReadGate(serving);
-        this.reads = new ReadOperations(serving, dispatcher, positionCheck, gate);
-        this.cursors = new CursorOperations(serving, dispatcher, positionCheck, gate);
+        this.reads = new ReadOperations(serving, dispatcher, new StartPositionCheck(ends), gate);
+        this.cursors = new CursorOperations(serving, dispatcher, ends, gate);
         this.proxies = new ProxyOperations(serving.owned(), dispatcher);
         this.memory = serving.tails().memory();
     }

@@ -126,18 +126,14 @@ public final class TopicOperations {
     /** Adds partitions to a topic, unless {@code check} throws for its current state. */
     public CompletableFuture<Void> grow(
             Caller caller, String name, int partitions, Consumer<TopicInfo> check, boolean validateOnly) {
-        return dispatcher.run(
-                caller,
-                Action.CREATE,
-                name,
-                cleanup -> topics().find(name).thenCompose(topic -> {
-                    int count = topic.partitions().size();
-                    Topics.checkGrowth(name, count, partitions);
-                    check.accept(topic);
-                    return validateOnly
-                            ? topics().checkVacant(name, count, partitions)
-                            : topics().grow(name, topic.id(), partitions);
-                }));
+        return withTopic(caller, Action.CREATE, name, topic -> {
+            int count = topic.partitions().size();
+            Topics.checkGrowth(name, count, partitions);
+            check.accept(topic);
+            return validateOnly
+                    ? topics().checkVacant(name, count, partitions)
+                    : topics().grow(name, topic.id(), partitions);
+        });
     }
 
     /**
@@ -159,34 +155,35 @@ public final class TopicOperations {
      */
     public CompletableFuture<Void> configureFrom(
             Caller caller, String name, Function<TopicInfo, UnaryOperator<TopicConfig>> plan, boolean validateOnly) {
-        return dispatcher.run(
-                caller,
-                Action.CONFIGURE,
-                name,
-                cleanup -> topics().find(name).thenCompose(topic -> {
-                    UnaryOperator<TopicConfig> change = plan.apply(topic);
-                    TopicConfig next = change.apply(topic.config());
-                    if (validateOnly) {
-                        return CompletableFuture.<Void>completedFuture(null);
-                    }
-                    return topics().configure(name, topic.id(), change).thenRun(() -> {
-                        if (next.cleanup() != topic.config().cleanup()) {
-                            topics().findFirstPartition(name, topic.id())
-                                    .thenAccept(stored -> reportGrowthWithoutLimit(name, stored.config()));
-                        }
-                    });
-                }));
+        return withTopic(caller, Action.CONFIGURE, name, topic -> {
+            UnaryOperator<TopicConfig> change = plan.apply(topic);
+            TopicConfig next = change.apply(topic.config());
+            if (validateOnly) {
+                return CompletableFuture.<Void>completedFuture(null);
+            }
+            return topics().configure(name, topic.id(), change).thenRun(() -> {
+                if (next.cleanup() != topic.config().cleanup()) {
+                    topics().findFirstPartition(name, topic.id())
+                            .thenAccept(stored -> reportGrowthWithoutLimit(name, stored.config()));
+                }
+            });
+        });
     }
 
     /** Deletes the topic with a name, and returns its last description. */
     public CompletableFuture<TopicInfo> delete(Caller caller, String name) {
-        return dispatcher.run(
-                caller, Action.DELETE, name, cleanup -> topics().find(name).thenCompose(this::delete));
+        return withTopic(caller, Action.DELETE, name, this::delete);
     }
 
     /** Deletes a topic that the caller has looked up, and never a later topic of the same name. */
     public CompletableFuture<Void> delete(Caller caller, String name, StreamId id) {
         return dispatcher.run(caller, Action.DELETE, name, cleanup -> topics().delete(name, id));
+    }
+
+    private <T> CompletableFuture<T> withTopic(
+            Caller caller, Action action, String name, Function<TopicInfo, CompletableFuture<T>> body) {
+        return dispatcher.run(
+                caller, action, name, cleanup -> topics().find(name).thenCompose(body));
     }
 
     private CompletableFuture<TopicInfo> delete(TopicInfo topic) {

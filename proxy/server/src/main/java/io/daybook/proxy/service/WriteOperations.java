@@ -28,6 +28,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The operations that only the owner of a stream can serve. If the stream has no owner, a proxy first takes ownership.
@@ -126,11 +127,16 @@ public final class WriteOperations {
 
     /** Returns the end of a stream. Every append that was acknowledged before the call is before that offset. */
     public CompletableFuture<TailInfo> tail(Caller caller, StreamRef stream) {
-        return dispatcher.run(
-                caller,
-                Action.TAIL,
-                stream,
-                cleanup -> router.route(caller, stream, 0, true, this::localTail, forwarder::tail));
+        return queryOwner(caller, Action.TAIL, stream, this::localTail, forwarder::tail);
+    }
+
+    private <T> CompletableFuture<T> queryOwner(
+            Caller caller,
+            Action action,
+            StreamRef stream,
+            Function<Target, CompletableFuture<T>> local,
+            Function<Forwarder.Route, CompletableFuture<T>> remote) {
+        return dispatcher.run(caller, action, stream, cleanup -> router.route(caller, stream, 0, true, local, remote));
     }
 
     /** Returns the requests that {@link EndOffsets} shares among clients, whose permissions are already checked. */
@@ -159,9 +165,9 @@ public final class WriteOperations {
     private CompletableFuture<TailInfo> localTail(Target target) {
         return owned.barrier(target)
                 .thenApply(tail -> new TailInfo(tail, OptionalLong.empty(), false))
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.SealedStream
-                        ? ReadOperations.committedTail(requests.open(target.name(), target.id()))
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(Futures.on(
+                        StreamException.SealedStream.class,
+                        refusal -> ReadOperations.committedTail(requests.open(target.name(), target.id()))));
     }
 
     /**
@@ -171,36 +177,26 @@ public final class WriteOperations {
      * @param producer the producer's number; {@link ProducerSequence#idOf} converts a name
      */
     public CompletableFuture<OptionalLong> lastSequence(Caller caller, StreamRef stream, long producer) {
-        return dispatcher.run(
+        return queryOwner(
                 caller,
                 Action.LAST_SEQUENCE,
                 stream,
-                cleanup -> router.route(
-                        caller,
-                        stream,
-                        0,
-                        true,
-                        target -> owned.lastSequence(target, producer)
-                                .thenApply(last -> last < 0 ? OptionalLong.empty() : OptionalLong.of(last)),
-                        route -> forwarder.lastSequence(route, producer)));
+                target -> owned.lastSequence(target, producer)
+                        .thenApply(last -> last < 0 ? OptionalLong.empty() : OptionalLong.of(last)),
+                route -> forwarder.lastSequence(route, producer));
     }
 
     /** Returns the first offset of an append whose outcome was unknown, or nothing if it will never be stored. */
     public CompletableFuture<OptionalLong> resolve(Caller caller, StreamRef stream, AppendAttempt attempt) {
-        return dispatcher.run(
+        return queryOwner(
                 caller,
                 Action.RESOLVE_APPEND,
                 stream,
-                cleanup -> router.route(
-                        caller,
-                        stream,
-                        0,
-                        true,
-                        target -> owned.resolve(target, attempt)
-                                .thenApply(stored -> stored.isPresent()
-                                        ? OptionalLong.of(stored.get().firstOffset())
-                                        : OptionalLong.empty()),
-                        route -> forwarder.resolve(route, attempt)));
+                target -> owned.resolve(target, attempt)
+                        .thenApply(stored -> stored.isPresent()
+                                ? OptionalLong.of(stored.get().firstOffset())
+                                : OptionalLong.empty()),
+                route -> forwarder.resolve(route, attempt));
     }
 
     /** Raises the fence of a stream, and returns its tail. Later appends with a lower fence are refused. */
@@ -266,28 +262,22 @@ public final class WriteOperations {
             boolean fixedPositionOnly,
             OptionalLong clientMillis,
             AppendOptions guard) {
-        return dispatcher.run(
+        return dispatcher.runOn(
                 caller,
                 Action.TRUNCATE,
                 stream,
-                cleanup -> requests.open(stream.name(), stream.idOrZero())
-                        .thenCompose(found -> StreamRequests.truncationOffset(
-                                        found, before, fixedPositionOnly, clientMillis)
-                                .thenCompose(offset -> executeAndDescribe(
-                                        caller,
-                                        found,
-                                        new WriterCommand(WriterCommand.Kind.TRUNCATE, offset, guard)))));
+                found -> StreamRequests.truncationOffset(found, before, fixedPositionOnly, clientMillis)
+                        .thenCompose(offset -> executeAndDescribe(
+                                caller, found, new WriterCommand(WriterCommand.Kind.TRUNCATE, offset, guard))));
     }
 
     /** Seals a stream permanently unless the fence of {@code guard} is outdated, and describes it. */
     public CompletableFuture<StreamInfo> seal(Caller caller, StreamRef stream, AppendOptions guard) {
-        return dispatcher.run(
+        return dispatcher.runOn(
                 caller,
                 Action.SEAL,
                 stream,
-                cleanup -> requests.open(stream.name(), stream.idOrZero())
-                        .thenCompose(found ->
-                                executeAndDescribe(caller, found, WriterCommand.of(WriterCommand.Kind.SEAL, guard))));
+                found -> executeAndDescribe(caller, found, WriterCommand.of(WriterCommand.Kind.SEAL, guard)));
     }
 
     private CompletableFuture<StreamInfo> executeAndDescribe(Caller caller, LogStream stream, WriterCommand command) {

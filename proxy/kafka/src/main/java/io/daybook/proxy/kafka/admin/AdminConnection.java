@@ -54,10 +54,8 @@ final class AdminConnection implements AutoCloseable {
                 .filter(each -> !each.kafkaAddress().isEmpty())
                 .toList();
         if (proxies.isEmpty()) {
-            throw new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    "a consumer group is changed by its coordinator, but no proxy with a Kafka port is running; start one with proxy.kafka.port",
-                    null);
+            throw StreamException.Unavailable.notApplied(
+                    "a consumer group is changed by its coordinator, but no proxy with a Kafka port is running; start one with proxy.kafka.port");
         }
         String scheme = files == null ? "http://" : "https://";
         if (proxies.stream().noneMatch(proxy -> proxy.address().startsWith(scheme))) {

@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.admin;
 
+import io.daybook.base.exec.Futures;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -35,8 +36,7 @@ final class RequestItems {
             results.add(
                     turn.thenCompose(ready -> serve.apply(item)).exceptionally(failure -> failed.apply(item, failure)));
         }
-        return CompletableFuture.allOf(results.toArray(new CompletableFuture<?>[0]))
-                .thenApply(done -> results.stream().map(CompletableFuture::join).toList());
+        return Futures.all(results);
     }
 
     /** Serves the items of a request that changes topics. Items with the same key get one result, which is a failure. */

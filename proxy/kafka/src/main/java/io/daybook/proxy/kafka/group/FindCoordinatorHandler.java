@@ -54,15 +54,12 @@ final class FindCoordinatorHandler implements ApiHandler {
         List<CompletableFuture<Coordinator>> found = keys.stream()
                 .map(key -> find(request.caller(), data.keyType(), key, owners))
                 .toList();
-        return CompletableFuture.allOf(found.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> {
-                    List<Coordinator> coordinators =
-                            found.stream().map(CompletableFuture::join).toList();
-                    return new FindCoordinatorResponse(
-                            batched
-                                    ? new FindCoordinatorResponseData().setCoordinators(coordinators)
-                                    : unbatched(coordinators.get(0)));
-                });
+        return Futures.all(found).thenApply(coordinators -> {
+            return new FindCoordinatorResponse(
+                    batched
+                            ? new FindCoordinatorResponseData().setCoordinators(coordinators)
+                            : unbatched(coordinators.get(0)));
+        });
     }
 
     /** Finds one coordinator. {@code owners} holds the lookups of the request by shard, so that each is done once. */

@@ -43,10 +43,7 @@ final class OffsetFetchHandler {
                 request.message(OffsetFetchRequest.class).groups().stream()
                         .map(group -> fetch(request, group))
                         .toList();
-        return CompletableFuture.allOf(groups.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> new OffsetFetchResponse.Builder(
-                                groups.stream().map(CompletableFuture::join).toList())
-                        .build(request.version()));
+        return Futures.all(groups).thenApply(all -> new OffsetFetchResponse.Builder(all).build(request.version()));
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
@@ -125,9 +122,8 @@ final class OffsetFetchHandler {
         boolean stable = request.message(OffsetFetchRequest.class).requireStable();
         return request.coordinator()
                 .fetchOffsets(request.context(), group, stable)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof ApiException refused
-                        ? fail(request, group, Errors.forException(refused))
-                        : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(
+                        Futures.on(ApiException.class, refused -> fail(request, group, Errors.forException(refused))));
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fail(

@@ -140,13 +140,12 @@ final class TopicImages {
         List<CompletableFuture<Optional<Topic>>> reads = names.stream()
                 .map(name -> catalog.topic(name)
                         .thenApply(Optional::of)
-                        .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.NotFound
-                                ? CompletableFuture.completedFuture(Optional.empty())
-                                : CompletableFuture.failedFuture(failure)))
+                        .exceptionallyCompose(Futures.on(
+                                StreamException.NotFound.class,
+                                missing -> CompletableFuture.completedFuture(Optional.empty()))))
                 .toList();
-        return CompletableFuture.allOf(reads.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all ->
-                        reads.stream().flatMap(read -> read.join().stream()).toList());
+        return Futures.all(reads)
+                .thenApply(all -> all.stream().flatMap(Optional::stream).toList());
     }
 
     private List<TopicImage> known(List<String> names) {

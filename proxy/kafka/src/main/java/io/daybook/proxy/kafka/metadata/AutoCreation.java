@@ -37,9 +37,8 @@ final class AutoCreation {
         return service.topics()
                 .create(caller, name, partitions)
                 .thenRun(() -> {})
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
-                        ? CompletableFuture.completedFuture(null)
-                        : CompletableFuture.failedFuture(failure))
+                .exceptionallyCompose(Futures.on(
+                        StreamException.AlreadyExists.class, exists -> CompletableFuture.completedFuture(null)))
                 .thenCompose(exists -> {
                     catalog.invalidate(name);
                     return catalog.topic(name);

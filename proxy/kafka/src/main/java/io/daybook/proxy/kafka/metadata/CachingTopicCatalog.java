@@ -409,8 +409,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         // The later requests of a connection, such as heartbeats, wait behind the one that needs this check.
         return connected
                 ? Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "checking for a restore", check.get())
-                : CompletableFuture.failedFuture(new StreamException.Unavailable(
-                        StreamException.Outcome.NOT_APPLIED, "the metadata store is disconnected", null));
+                : CompletableFuture.failedFuture(
+                        StreamException.Unavailable.notApplied("the metadata store is disconnected"));
     }
 
     @Override

@@ -187,8 +187,8 @@ final class MetadataHandler implements ApiHandler {
             }
             return known != null
                     ? CompletableFuture.completedFuture(known)
-                    : CompletableFuture.failedFuture(new StreamException.Unavailable(
-                            StreamException.Outcome.NOT_APPLIED, "the metadata store does not respond", null));
+                    : CompletableFuture.failedFuture(
+                            StreamException.Unavailable.notApplied("the metadata store does not respond"));
         }
 
         private CompletableFuture<MetadataResponseTopic> describe(String name, CompletableFuture<Topic> topic) {
