@@ -248,6 +248,17 @@ public interface LedgerWriter {
     }
 
     /**
+     * Returns whether a bookie of the ensemble has yet to respond to an add. A caller that needs all copies closes the
+     * ledger only afterwards, because a bookie refuses a ledger that is closed when it first looks that ledger up.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<Boolean> hasAddsInFlight() {
+        return CompletableFuture.completedFuture(false);
+    }
+
+    /**
      * Returns a future of the final {@link #repairHints}. It completes once the writer has ended, and every bookie has
      * acknowledged its entries or failed.
      *

@@ -238,6 +238,11 @@ final class ExplicitIdWriter implements LedgerWriter {
     }
 
     @Override
+    public CompletableFuture<Boolean> hasAddsInFlight() {
+        return writer.hasAddsInFlight();
+    }
+
+    @Override
     public CompletableFuture<List<RepairHint>> finalRepairHints() {
         return writer.finalRepairHints();
     }

@@ -552,6 +552,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
+    public CompletableFuture<Boolean> hasAddsInFlight() {
+        return onLoop(() -> protocol.ensemble().members().stream().anyMatch(protocol::awaitsResponse));
+    }
+
+    @Override
     public CompletableFuture<List<RepairHint>> finalRepairHints() {
         return copiesSettled.thenCompose(settled -> repairHints());
     }

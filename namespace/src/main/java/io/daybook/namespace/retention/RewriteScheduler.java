@@ -166,6 +166,10 @@ final class RewriteScheduler {
             StreamId id = queue.iterator().next();
             queue.remove(id);
             runs.trigger();
+            // Another job may be busy with the stream, and end without a change that would cause a visit.
+            if (rewrites.isBusy(id)) {
+                due.add(id, Duration.ZERO);
+            }
             return (job.usesRewriteSlot() ? rewrites.unlessBusy(id, () -> run(id)) : run(id))
                     .recover(Exception.class, failure -> onFailure(id, failure));
         }

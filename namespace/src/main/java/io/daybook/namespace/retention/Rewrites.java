@@ -120,6 +120,10 @@ final class Rewrites {
         return cause == null || (cause instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED);
     }
 
+    boolean isBusy(StreamId stream) {
+        return busy.contains(stream);
+    }
+
     /** Runs {@code work}, unless this worker is already busy with the stream. */
     Promise<Void> unlessBusy(StreamId stream, Supplier<Promise<Void>> work) {
         return busy.add(stream)

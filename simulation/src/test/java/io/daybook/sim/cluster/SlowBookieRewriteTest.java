@@ -45,4 +45,24 @@ class SlowBookieRewriteTest {
         assertThat(world.await(stream.describe()).compaction().failure()).isNull();
         assertThat(world.await(stream.describe()).compaction().cleanOffset()).isEqualTo(RECORDS);
     }
+
+    /** A bookie refuses the entries of a ledger that is already closed when it first looks that ledger up. */
+    @Test
+    void aSmallReplacementStaysOpenUntilASlowBookieHasItsEntries() {
+        SimCluster.Client client = world.await(cluster.connect(cluster.newNode("application")));
+        LogStream stream = world.await(
+                client.namespace().create("s", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3))));
+        StreamWriter writer = world.await(client.namespace().openWriter("s"));
+        for (int i = 0; i < 3; i++) {
+            world.await(writer.append(LogRecord.of("value").withKey(new byte[1])));
+        }
+        world.await(writer.close());
+        cluster.proxies().forEach(proxy -> world.network().latency(proxy.node().name(), "b1", Duration.ofMillis(500)));
+
+        world.await(client.namespace().configure("s", config -> config.withCompaction(CompactionPolicy.ON)));
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(world.await(stream.describe()).compaction().failure()).isNull();
+        assertThat(world.await(stream.describe()).compaction().cleanOffset()).isEqualTo(3);
+    }
 }

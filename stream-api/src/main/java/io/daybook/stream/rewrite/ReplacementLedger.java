@@ -29,6 +29,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
 /** Writes the ledger that replaces a run of segments, and verifies it. Confined to one loop. */
@@ -36,8 +37,8 @@ final class ReplacementLedger {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff WINDOW_BACKOFF = Backoff.exponential(Duration.ofMillis(1), Duration.ofMillis(100));
     private static final long LAG_CHECK_BYTES = 1 << 20;
-    private static final Duration LAG_POLL_INTERVAL = Duration.ofMillis(50);
-
+    private static final Duration POLL_INTERVAL_MIN = Duration.ofMillis(1);
+    private static final Duration POLL_INTERVAL_MAX = Duration.ofMillis(32);
     private static final ByteBufAllocator ALLOCATOR = ByteBufAllocator.DEFAULT;
 
     private final StreamMetadata stream;
@@ -147,6 +148,7 @@ final class ReplacementLedger {
         TailState end = tail.state();
         return appendControl(new ControlRecord.Snapshot(tail.producers().snapshot(List.of())), end)
                 .thenCompose(accepted -> loop.adopt(lastAppend))
+                .thenCompose(confirmed -> awaitBookies(ledger::hasAddsInFlight, POLL_INTERVAL_MIN))
                 .thenCompose(stored -> loop.adopt(ledger.close()))
                 .thenApply(closed -> {
                     Check.state(
@@ -202,14 +204,15 @@ final class ReplacementLedger {
                 .whenComplete((done, failure) -> batch.close())
                 .thenCompose(accepted -> bytes / LAG_CHECK_BYTES == before / LAG_CHECK_BYTES
                         ? loop.completed(null)
-                        : awaitSlowestBookie());
+                        : awaitBookies(ledger::hasLaggingBookie, POLL_INTERVAL_MIN));
     }
 
     /** The wait ends at the latest when the bookie's adds time out. */
-    private Promise<Void> awaitSlowestBookie() {
-        return loop.adopt(ledger.hasLaggingBookie())
-                .thenCompose(lagging -> lagging
-                        ? Async.delay(loop, LAG_POLL_INTERVAL).thenCompose(waited -> awaitSlowestBookie())
+    private Promise<Void> awaitBookies(Supplier<CompletableFuture<Boolean>> behind, Duration delay) {
+        Duration next = delay.compareTo(POLL_INTERVAL_MAX) < 0 ? delay.multipliedBy(2) : delay;
+        return loop.adopt(behind.get())
+                .thenCompose(waits -> waits
+                        ? Async.delay(loop, delay).thenCompose(waited -> awaitBookies(behind, next))
                         : loop.completed(null));
     }
 

@@ -56,10 +56,12 @@ class CompactionContractTest extends ClientContract {
     static void compact(LogStream stream, long tail) {
         Awaiting.until("the records are readable", () -> await(stream.tail()) == tail);
         await(stream.requestCompaction());
-        Awaiting.until(
-                "the pass ends",
-                () -> !Objects.requireNonNull(await(stream.describe()).compaction())
-                        .requested());
+        Awaiting.until("the pass ends", () -> {
+            CompactionStatus status =
+                    Objects.requireNonNull(await(stream.describe()).compaction());
+            assertThat(status.failure()).isNull();
+            return !status.requested();
+        });
     }
 
     @Test
