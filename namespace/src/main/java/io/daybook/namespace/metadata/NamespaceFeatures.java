@@ -20,9 +20,11 @@ import io.daybook.stream.metadata.proto.InstanceRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
 import io.daybook.stream.metadata.proto.WorkerRecord;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,7 +134,7 @@ public final class NamespaceFeatures {
         SortedSet<String> servers = new TreeSet<>();
         SortedSet<String> clients = new TreeSet<>();
         return readAll(layout.instances(), InstanceRecord.parser())
-                .thenAccept(instances -> instances.stream()
+                .thenAccept(instances -> instances.values().stream()
                         .filter(instance -> !instance.getFeaturesList().contains(feature.stored()))
                         .map(InstanceRecord::getAddress)
                         .forEach(address -> (isProxy(address) ? servers : clients).add(address)))
@@ -140,7 +142,7 @@ public final class NamespaceFeatures {
                 .thenAcceptBoth(readAll(layout.workers(), WorkerRecord.parser()), (leader, workers) -> {
                     String janitor = leader == null ? null : new String(leader.data(), UTF_8);
                     if (janitor != null
-                            && workers.stream()
+                            && workers.values().stream()
                                     .noneMatch(worker -> worker.getAddress().equals(janitor)
                                             && worker.getFeaturesList().contains(feature.stored()))) {
                         servers.add(janitor);
@@ -227,34 +229,29 @@ public final class NamespaceFeatures {
 
     /** Returns the ids of the rewrite workers that have a feature. */
     public Promise<List<String>> workersWith(StreamFeature feature) {
-        SortedSet<String> found = new TreeSet<>();
-        return store.childrenOrEmpty(layout.workers(), loop)
-                .thenCompose(ids -> Async.forEach(
-                        loop,
-                        ids,
-                        PARALLELISM,
-                        id -> store.get(layout.workers() + "/" + id, loop).thenAccept(node -> {
-                            if (node != null
-                                    && parse(WorkerRecord.parser(), node)
-                                            .getFeaturesList()
-                                            .contains(feature.stored())) {
-                                found.add(id);
-                            }
-                        })))
-                .thenApply(done -> List.copyOf(found));
+        return readAll(layout.workers(), WorkerRecord.parser())
+                .thenApply(workers -> workers.entrySet().stream()
+                        .filter(worker -> worker.getValue().getFeaturesList().contains(feature.stored()))
+                        .map(Map.Entry::getKey)
+                        .toList());
     }
 
     private static boolean isProxy(String address) {
         return address.startsWith("http://") || address.startsWith("https://");
     }
 
-    private <T> Promise<List<T>> readAll(String parent, Parser<T> parser) {
+    /** Reads the children of {@code parent}, sorted by name. */
+    private <T> Promise<Map<String, T>> readAll(String parent, Parser<T> parser) {
+        Map<String, T> found = new TreeMap<>();
+        Function<String, Promise<Void>> read =
+                name -> store.get(parent + "/" + name, loop).thenAccept(node -> {
+                    if (node != null) {
+                        found.put(name, parse(parser, node));
+                    }
+                });
         return store.childrenOrEmpty(parent, loop)
-                .thenCompose(names -> Async.map(loop, names, PARALLELISM, name -> store.get(parent + "/" + name, loop)))
-                .thenApply(nodes -> nodes.stream()
-                        .filter(Objects::nonNull)
-                        .map(node -> parse(parser, node))
-                        .toList());
+                .thenCompose(names -> Async.forEach(loop, names, PARALLELISM, read))
+                .thenApply(done -> found);
     }
 
     private NamespacePolicy policy(MetaStore.@Nullable Node node) {

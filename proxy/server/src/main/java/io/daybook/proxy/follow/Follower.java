@@ -7,7 +7,6 @@ import io.daybook.namespace.MetadataCache;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
-import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
@@ -18,7 +17,6 @@ import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.record.SparseBatchBuilder;
 import java.time.Duration;
@@ -28,8 +26,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, which is a buffer
@@ -44,8 +40,6 @@ import org.slf4j.LoggerFactory;
  * All other state is confined to the loop.
  */
 final class Follower implements StreamReader {
-    private static final Logger LOG = LoggerFactory.getLogger(Follower.class);
-
     private static final long TAIL_OPEN_TIMEOUT_NANOS = 100_000_000;
     private static final long IDLE_TIMEOUT_NANOS = 1_000_000_000;
     private static final long PRIVATE_WAIT_NANOS = 1_000_000_000;
@@ -71,10 +65,7 @@ final class Follower implements StreamReader {
     private long lastUsedNanos;
     // The end of the last stored batch that was delivered, or -1.
     private long batchEnd = -1;
-    // The records before this offset are known to be only in the archive.
-    private long localOffset;
-    private boolean describing;
-    private boolean described;
+    private final EvictedOffsets evicted = new EvictedOffsets();
     private boolean hasArchiveTurn;
     // Whether the private reader has returned records since it was opened, or since this follower got its turn.
     private boolean productive;
@@ -192,7 +183,7 @@ final class Follower implements StreamReader {
         if (closeReason == null && followed().failure() == null) {
             knownTail = Math.max(offset, sharedTail().end());
         }
-        if (offset >= localOffset) {
+        if (!evicted.contains(offset)) {
             endArchiveTurn();
         }
         boolean awaitsArchive = hasArchiveTurn && records.equals(Records.NONE);
@@ -353,8 +344,8 @@ final class Follower implements StreamReader {
             });
             return;
         }
-        if (!described && isContended()) {
-            lookUpLocalOffset();
+        if (!evicted.isKnown() && isContended()) {
+            evicted.lookUp(stream, loop);
         }
         reserve(readerMemory, ProxyMemory.READER_BYTES, read, granted -> {
             if (granted && closeReason == null && lacksArchiveTurn()) {
@@ -430,37 +421,19 @@ final class Follower implements StreamReader {
         if (closeReason != null || hasArchiveTurn || !isContended()) {
             return;
         }
-        if (offset < localOffset) {
+        if (evicted.contains(offset)) {
             hasArchiveTurn = archiveTurn.tryResize(1);
             productive = false;
             if (!hasArchiveTurn) {
                 closeReader();
             }
         } else {
-            lookUpLocalOffset();
+            evicted.lookUp(stream, loop);
         }
-    }
-
-    /** After a failure, the next wait for the archive or for memory repeats the lookup. */
-    private void lookUpLocalOffset() {
-        if (describing) {
-            return;
-        }
-        describing = true;
-        Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
-            describing = false;
-            if (info == null) {
-                LOG.debug("stream={} cannot be described for a follower", stream.id(), failure);
-                return;
-            }
-            described = true;
-            ArchiveStatus archive = info.archive();
-            localOffset = archive == null ? 0 : archive.localOffset();
-        });
     }
 
     private boolean lacksArchiveTurn() {
-        return offset < localOffset && !hasArchiveTurn;
+        return evicted.contains(offset) && !hasArchiveTurn;
     }
 
     private void endArchiveTurn() {

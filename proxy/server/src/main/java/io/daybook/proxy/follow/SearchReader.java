@@ -1,24 +1,19 @@
 package io.daybook.proxy.follow;
 
 import io.daybook.base.exec.Async;
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.time.Deadline;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
-import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads existing records that the proxy inspects itself, within the budget for readers. While others need memory, it
@@ -27,8 +22,6 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: the methods may be called from any thread, each after the previous one has completed.
  */
 public final class SearchReader implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SearchReader.class);
-
     private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration READ_STEP = Duration.ofMillis(500);
@@ -38,12 +31,8 @@ public final class SearchReader implements AutoCloseable {
     private final Reservation memory;
     private final Reservation archiveTurn;
     private final Loop loop;
+    private final EvictedOffsets evicted = new EvictedOffsets();
     private volatile @Nullable StreamReader reader;
-
-    // The records before this offset are known to be only in the archive. Confined to the loop, as are the flags.
-    private long localOffset;
-    private boolean describing;
-    private boolean described;
 
     /** Creates a reader, which the caller must close even if {@link #open} fails. */
     public SearchReader(LogStream stream, ReaderOptions options, SharedTails tails, Loop loop) {
@@ -79,11 +68,11 @@ public final class SearchReader implements AutoCloseable {
      */
     public CompletableFuture<Records> next(int recordsMax, long bytesMax) {
         return Async.on(loop, () -> {
-            if (offset() >= localOffset || archiveTurn.budget().waiting() > 0) {
+            if (!evicted.contains(offset()) || archiveTurn.budget().waiting() > 0) {
                 archiveTurn.release();
             }
-            if (!described && isContended()) {
-                lookUpLocalOffset();
+            if (!evicted.isKnown() && isContended()) {
+                evicted.lookUp(stream, loop);
             }
             return read(recordsMax, bytesMax, newDeadline());
         });
@@ -118,33 +107,15 @@ public final class SearchReader implements AutoCloseable {
         if (!isContended()) {
             return true;
         }
-        if (offset() < localOffset) {
+        if (evicted.contains(offset())) {
             return archiveTurn.tryResize(1);
         }
-        lookUpLocalOffset();
+        evicted.lookUp(stream, loop);
         return true;
     }
 
     private boolean isContended() {
         return memory.budget().waiting() > 0;
-    }
-
-    /** The read does not wait for the lookup. After a failure, its next step repeats it. */
-    private void lookUpLocalOffset() {
-        if (describing) {
-            return;
-        }
-        describing = true;
-        Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
-            describing = false;
-            if (info == null) {
-                LOG.debug("stream={} cannot be described during a search", stream.id(), failure);
-                return;
-            }
-            described = true;
-            ArchiveStatus archive = info.archive();
-            localOffset = archive == null ? 0 : archive.localOffset();
-        });
     }
 
     @Override

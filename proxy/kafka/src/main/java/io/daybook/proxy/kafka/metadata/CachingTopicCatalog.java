@@ -63,7 +63,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     private static final Duration NO_MAX_AGE = Duration.ofDays(3_650);
 
     private final Topics store;
-    private final @Nullable MetadataCache events;
+    private final MetadataCache events;
     private final Loop loop;
     private final Cache<String, RefreshingValue<Topic>> topics;
     private final Cache<Uuid, String> namesById;
@@ -87,13 +87,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     /** A partition of a cached topic. */
     private record Place(String topic, int index) {}
 
-    /** Creates a catalog whose topics expire. */
-    CachingTopicCatalog(Topics store, Loop loop) {
-        this(store, null, loop);
-    }
-
     /** @param events the source of the events that this catalog receives as a listener */
-    CachingTopicCatalog(Topics store, @Nullable MetadataCache events, Loop loop) {
+    CachingTopicCatalog(Topics store, MetadataCache events, Loop loop) {
         this.events = events;
         this.store = store;
         this.loop = loop;
@@ -113,7 +108,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
 
     @Override
     public boolean reportsAllChanges() {
-        return events != null && events.reportsAllChanges();
+        return events.reportsAllChanges();
     }
 
     private Duration effective(Duration maxAge) {
@@ -464,8 +459,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         }
         Topic known = cached.peek();
         // Every stream is a topic of one partition, so such a topic waits for a client or the TopicPrefetcher.
-        if (events == null
-                || (place.index() == 0 && (known == null || known.partitions().size() == 1))) {
+        if (place.index() == 0 && (known == null || known.partitions().size() == 1)) {
             cached.invalidate();
             return;
         }
