@@ -2,6 +2,7 @@ import io.daybook.benchmarks.failover.CheckedLog;
 import io.daybook.benchmarks.failover.LoadSession;
 import io.daybook.benchmarks.failover.TopicClient;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +23,13 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The Kafka client of {@code bench failover}. The topic has one partition for each broker. */
+/** The Kafka client of {@code bench failover}. A topic with a consumer has one partition for each broker. */
 public final class KafkaFailover implements TopicClient {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
     private static final Duration ADMIN_BACKOFF = Duration.ofMillis(200);
@@ -67,6 +69,23 @@ public final class KafkaFailover implements TopicClient {
     }
 
     @Override
+    public void createLedBy(int port) {
+        try (Admin admin = admin()) {
+            List<Integer> replicas = join(admin.describeCluster().nodes()).stream()
+                    .sorted(Comparator.comparing(node -> node.port() != port))
+                    .map(Node::id)
+                    .toList();
+            Map<Integer, List<Integer>> assignments = new HashMap<>();
+            // The second replica is the next leader, so the two survivors take turns.
+            partitions.forEach(each -> assignments.put(each.partition(), each.partition() % 2 == 0
+                    ? replicas
+                    : List.of(replicas.get(0), replicas.get(2), replicas.get(1))));
+            NewTopic request = new NewTopic(topic, assignments).configs(Map.of("min.insync.replicas", "2"));
+            join(admin.createTopics(List.of(request)).all());
+        }
+    }
+
+    @Override
     public void start(LoadSession session) {
         var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
         session.startWriters(logs, 1, LoadSession.APPEND_INTERVAL, (log, offset) -> {
@@ -81,7 +100,9 @@ public final class KafkaFailover implements TopicClient {
             return stored;
         });
         session.onClose(() -> producer.close(Duration.ZERO));
-        session.startWorker("the consumer of " + topic, () -> consume(session));
+        if (logs.get(0).isConsumed()) {
+            session.startWorker("the consumer of " + topic, () -> consume(session));
+        }
     }
 
     private void consume(LoadSession session) {

@@ -47,7 +47,7 @@ public final class CheckedLog {
         return name;
     }
 
-    boolean isConsumed() {
+    public boolean isConsumed() {
         return consumed;
     }
 

@@ -68,7 +68,16 @@ public final class FailoverBenchmark {
         }
         StockRelease kafka = setup.kafka();
         if (kafka != null) {
-            inDirectory(FailoverReport.KAFKA, (directory, adapters) -> runKafka(kafka, directory, adapters));
+            for (Map.Entry<String, List<FailoverFault>> each : clusters.entrySet()) {
+                List<FailoverFault> faults = each.getValue().stream()
+                        .filter(FailoverFault::appliesToBrokers)
+                        .toList();
+                if (!faults.isEmpty()) {
+                    inDirectory(
+                            each.getKey().replace(FailoverReport.DAYBOOK, FailoverReport.KAFKA),
+                            (directory, adapters) -> runKafka(kafka, faults, directory, adapters));
+                }
+            }
         }
     }
 
@@ -130,14 +139,14 @@ public final class FailoverBenchmark {
         }
     }
 
-    private void runKafka(StockRelease release, Path directory, ClassLoader adapters) throws IOException {
+    private void runKafka(StockRelease release, List<FailoverFault> faults, Path directory, ClassLoader adapters)
+            throws IOException {
         try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
             closeOnAbort(cluster::close);
             KafkaClientLoad clients = new KafkaClientLoad(adapters, cluster.start(FailoverCluster.PROXIES, Map.of()));
-            List<FailoverFault> faults = plan.faults().stream()
-                    .filter(FailoverFault::appliesToBrokers)
-                    .toList();
-            runRounds(FailoverReport.KAFKA, new KafkaSubject(plan, cluster, clients), faults, Duration.ZERO);
+            int partitions = faults.contains(FailoverFault.KILL_MANY) ? plan.streams() : 0;
+            runRounds(
+                    FailoverReport.KAFKA, new KafkaSubject(plan, cluster, clients, partitions), faults, Duration.ZERO);
         }
     }
 

@@ -55,7 +55,12 @@ public enum FailoverFault {
 
     /** Returns whether a Kafka broker can take the place of the proxy. */
     public boolean appliesToBrokers() {
-        return this == NONE || this == KILL || this == KILL_RESTART || this == TERM || this == HANG;
+        return this == NONE
+                || this == KILL
+                || this == KILL_RESTART
+                || this == TERM
+                || this == HANG
+                || this == KILL_MANY;
     }
 
     @Override

@@ -16,23 +16,39 @@ final class KafkaClientLoad {
     private final Map<String, List<CheckedLog>> logs = new LinkedHashMap<>();
     private final List<TopicClient> clients = new ArrayList<>();
 
+    private final ClassLoader adapters;
+    private final String bootstrap;
+
     KafkaClientLoad(ClassLoader adapters, String bootstrap) throws IOException {
+        this.adapters = adapters;
+        this.bootstrap = bootstrap;
         // The names of the groups have the same hash code, so one server coordinates both.
-        add(adapters, bootstrap, "classic", "bench-Aa");
-        add(adapters, bootstrap, "consumer", "bench-BB");
+        add("classic", "classic", "bench-Aa", FailoverCluster.PROXIES, true);
+        add("consumer", "consumer", "bench-BB", FailoverCluster.PROXIES, true);
     }
 
-    private void add(ClassLoader adapters, String bootstrap, String protocol, String group) throws IOException {
-        String topic = CLIENT_PREFIX + protocol;
-        List<CheckedLog> partitions = IntStream.range(0, FailoverCluster.PROXIES)
-                .mapToObj(i -> new CheckedLog(i == 0 ? topic : topic + "/" + i, true, SystemClock.INSTANCE))
+    /** Creates a further topic without a consumer, whose partitions the broker at {@code port} leads, and starts it. */
+    void addManyPartitions(int count, int port, LoadSession session) throws IOException {
+        TopicClient client = add("many", "classic", "bench-many", count, false);
+        client.createLedBy(port);
+        client.restoreLeaders(session);
+        client.start(session);
+    }
+
+    private TopicClient add(String name, String protocol, String group, int count, boolean consumed)
+            throws IOException {
+        String topic = CLIENT_PREFIX + name;
+        List<CheckedLog> partitions = IntStream.range(0, count)
+                .mapToObj(i -> new CheckedLog(i == 0 ? topic : topic + "/" + i, consumed, SystemClock.INSTANCE))
                 .toList();
         logs.put(topic, partitions);
         try {
-            clients.add(adapters.loadClass(ADAPTER)
+            TopicClient client = adapters.loadClass(ADAPTER)
                     .asSubclass(TopicClient.class)
                     .getConstructor(String.class, String.class, String.class, List.class)
-                    .newInstance(bootstrap, protocol, group, partitions));
+                    .newInstance(bootstrap, protocol, group, partitions);
+            clients.add(client);
+            return client;
         } catch (ReflectiveOperationException e) {
             throw new IOException("cannot load Kafka's client: " + e, e);
         }

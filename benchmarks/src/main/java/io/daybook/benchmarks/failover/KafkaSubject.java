@@ -12,8 +12,12 @@ final class KafkaSubject implements FailoverSubject {
     private final KafkaCluster cluster;
     private final KafkaClientLoad clients;
     private int victim;
+    // The number of further partitions that the first victim will lead.
+    private int partitionsToAdd;
+    private int leaderOfMany = -1;
 
-    KafkaSubject(FailoverPlan plan, KafkaCluster cluster, KafkaClientLoad clients) {
+    KafkaSubject(FailoverPlan plan, KafkaCluster cluster, KafkaClientLoad clients, int furtherPartitions) {
+        this.partitionsToAdd = furtherPartitions;
         this.plan = plan;
         this.cluster = cluster;
         this.clients = clients;
@@ -38,6 +42,16 @@ final class KafkaSubject implements FailoverSubject {
         clients.start(session);
         session.awaitResumed();
         victim = cluster.nodeAt(clients.coordinatorPort());
+        if (partitionsToAdd > 0) {
+            leaderOfMany = victim;
+            clients.addManyPartitions(partitionsToAdd, clients.coordinatorPort(), session);
+            partitionsToAdd = 0;
+            session.awaitResumed();
+        }
+        if (leaderOfMany >= 0 && victim != leaderOfMany) {
+            throw new IOException(
+                    "the coordinator has not returned to the leader of the partitions; use an idle machine");
+        }
         session.runFor(plan.warmup());
         return cluster.process(victim).name() + " is the coordinator";
     }
@@ -53,7 +67,7 @@ final class KafkaSubject implements FailoverSubject {
         Child broker = cluster.process(victim);
         switch (fault) {
             case NONE -> session.runFor(plan.baseline());
-            case KILL -> broker.kill();
+            case KILL, KILL_MANY -> broker.kill();
             case KILL_RESTART -> {
                 broker.kill();
                 cluster.restartNode(victim);

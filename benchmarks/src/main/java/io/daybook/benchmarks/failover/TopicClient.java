@@ -8,7 +8,10 @@ public interface TopicClient {
     /** Waits for the brokers, and creates the topic. */
     void create(LoadSession session);
 
-    /** Starts a producer and a consumer. */
+    /** Creates the topic, with the broker at {@code port} as the leader of all partitions. */
+    void createLedBy(int port);
+
+    /** Starts a producer, and a consumer if the topic has one. */
     void start(LoadSession session);
 
     /** Returns the port of the group's coordinator. */

@@ -110,7 +110,8 @@ final class BenchFailover implements Callable<Integer> {
     @Option(
             names = "--with",
             paramLabel = "PEER",
-            description = "'kafka' also injects none, kill, kill-restart, term and hang into three stock Kafka brokers")
+            description =
+                    "'kafka' also injects none, kill, kill-restart, kill-many, term and hang into three stock Kafka brokers")
     private @Nullable String peer;
 
     @Option(
