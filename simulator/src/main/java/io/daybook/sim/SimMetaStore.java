@@ -217,10 +217,11 @@ public final class SimMetaStore implements MetaStore {
 
     /** Reports a change to the tree watches. */
     void onChanged(String path) {
+        long change = service.change();
         for (TreeWatch tree : trees) {
             if (connected && tree.armed && path.startsWith(tree.prefix)) {
                 sendInOrder(lateness(), () -> {
-                    latest();
+                    lastSeenChange = Math.max(lastSeenChange, change);
                     tree.call(listener -> listener.onChanged(path));
                 });
             }
@@ -480,6 +481,7 @@ public final class SimMetaStore implements MetaStore {
         private final SimLoop loop;
         // True while a notification is in transit.
         private boolean notificationPending;
+        private long notifiedChange;
         private boolean stopped;
 
         Watcher(String path, Runnable callback, SimLoop loop) {
@@ -494,6 +496,7 @@ public final class SimMetaStore implements MetaStore {
 
         /** Sends a change notification. A disconnected client is notified when it reconnects instead. */
         void changed() {
+            notifiedChange = service.change();
             if (notificationPending || stopped || !connected) {
                 return;
             }
@@ -501,7 +504,7 @@ public final class SimMetaStore implements MetaStore {
             Runnable delivery = () -> {
                 notificationPending = false;
                 // The server that reports a change has applied it, so its later reads show it.
-                latest();
+                lastSeenChange = Math.max(lastSeenChange, notifiedChange);
                 call();
             };
             if (eventEpoch(path) != NO_EVENTS) {

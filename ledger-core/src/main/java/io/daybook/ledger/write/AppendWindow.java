@@ -169,12 +169,13 @@ public final class AppendWindow<T> {
      */
     long inFlightBytes(int slot) {
         long inFlight = 0;
-        for (long entry = next - 1; entry > firstTracked; entry--) {
+        for (long entry = next - 1; entry >= firstTracked; entry--) {
             if ((slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT] & 1L << slot) != 0) {
                 if (capacity() >= TRACKED_ENTRIES_MAX && entry <= firstTracked + replication.ensemble()) {
                     return Long.MAX_VALUE / 2;
                 }
-                inFlight += length(entry) - length(entry - 1) + OVERHEAD_BYTES;
+                // The size of the oldest entry is unknown, because it is a difference of two lengths.
+                inFlight += (entry > firstTracked ? length(entry) - length(entry - 1) : 0) + OVERHEAD_BYTES;
             }
         }
         return inFlight;

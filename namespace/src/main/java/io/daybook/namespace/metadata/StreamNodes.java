@@ -112,15 +112,14 @@ public final class StreamNodes implements StreamMetadataStore {
         return archive;
     }
 
-    /** Runs {@code step} for the id of every stream, bucket by bucket, under the rules of {@link Async#forEachWhile}. */
+    /** Runs {@code step} for the id of every stream, under the rules of {@link Async#forEachWhile}. */
     public Promise<Void> forEachWhile(
             Loop loop, int parallelism, BooleanSupplier condition, Function<StreamId, Promise<Void>> step) {
-        Function<String, Promise<Void>> visitBucket =
-                bucket -> store.childrenOrEmpty(layout.streams() + "/" + bucket, loop)
-                        .thenCompose(ids -> Async.forEachWhile(
-                                loop, ids, parallelism, condition, id -> step.apply(StreamId.parse(id))));
+        Function<String, Promise<Void>> visitBucket = bucket -> store.childrenOrEmpty(
+                        layout.streams() + "/" + bucket, loop)
+                .thenCompose(ids -> Async.forEachWhile(loop, ids, 1, condition, id -> step.apply(StreamId.parse(id))));
         return store.childrenOrEmpty(layout.streams(), loop)
-                .thenCompose(buckets -> Async.forEachWhile(loop, buckets, 1, condition, visitBucket));
+                .thenCompose(buckets -> Async.forEachWhile(loop, buckets, parallelism, condition, visitBucket));
     }
 
     @Override

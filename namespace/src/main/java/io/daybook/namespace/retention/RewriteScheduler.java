@@ -167,7 +167,7 @@ final class RewriteScheduler {
             queue.remove(id);
             runs.trigger();
             // Another job may be busy with the stream, and end without a change that would cause a visit.
-            if (rewrites.isBusy(id)) {
+            if (job.usesRewriteSlot() && rewrites.isBusy(id)) {
                 due.add(id, Duration.ZERO);
             }
             return (job.usesRewriteSlot() ? rewrites.unlessBusy(id, () -> run(id)) : run(id))

@@ -112,9 +112,7 @@ final class Rewrites {
                                 < UNCOPIED_BYTES_MAX);
     }
 
-    /**
-     * Returns whether the metadata store is unavailable, or the session has ended. A refusal does not pass by itself.
-     */
+    /** Returns whether a failure passes by itself: an outage of the metadata store, an ended session or a restore. */
     static boolean isOutage(Throwable failure) {
         Throwable cause = failure instanceof StreamException.Unavailable ? failure.getCause() : failure;
         return cause == null || (cause instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED);

@@ -13,6 +13,8 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SlowBookieRewriteTest {
     private static final int RECORDS = 1_536;
@@ -47,17 +49,18 @@ class SlowBookieRewriteTest {
     }
 
     /** A bookie refuses the entries of a ledger that is already closed when it first looks that ledger up. */
-    @Test
-    void aSmallReplacementStaysOpenUntilASlowBookieHasItsEntries() {
+    @ParameterizedTest
+    @CsvSource({"5, 3, b1", "3, 2, b1", "3, 2, b2", "3, 2, b3", "3, 2, b4", "3, 2, b5"})
+    void aSmallReplacementStaysOpenUntilASlowBookieHasItsEntries(int writeQuorum, int ackQuorum, String slow) {
         SimCluster.Client client = world.await(cluster.connect(cluster.newNode("application")));
-        LogStream stream = world.await(
-                client.namespace().create("s", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3))));
+        LogStream stream = world.await(client.namespace()
+                .create("s", StreamConfig.DEFAULT.withReplication(new Replication(5, writeQuorum, ackQuorum))));
         StreamWriter writer = world.await(client.namespace().openWriter("s"));
         for (int i = 0; i < 3; i++) {
             world.await(writer.append(LogRecord.of("value").withKey(new byte[1])));
         }
         world.await(writer.close());
-        cluster.proxies().forEach(proxy -> world.network().latency(proxy.node().name(), "b1", Duration.ofMillis(500)));
+        cluster.proxies().forEach(proxy -> world.network().latency(proxy.node().name(), slow, Duration.ofMillis(500)));
 
         world.await(client.namespace().configure("s", config -> config.withCompaction(CompactionPolicy.ON)));
         world.runFor(Duration.ofMinutes(1));

@@ -36,9 +36,9 @@ public final class DeferredCheck {
         fetches.addAndGet(delta);
     }
 
-    /** Returns whether the proxy is busy, and a fetch that waits this long for records can wait for the check too. */
-    public boolean suits(Duration waitMax) {
-        return fetches.get() >= FETCHES_MIN && waitMax.compareTo(DELAY) > 0;
+    /** Returns whether the proxy is busy, and a fetch with these limits would wait for longer than the check anyway. */
+    public boolean suits(int bytesMin, Duration waitMax) {
+        return fetches.get() >= FETCHES_MIN && bytesMin > 0 && waitMax.compareTo(DELAY) > 0;
     }
 
     /** Completes with the result of a check that starts after this call, and within {@link #DELAY}. */

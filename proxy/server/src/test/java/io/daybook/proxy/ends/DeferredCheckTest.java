@@ -42,9 +42,10 @@ class DeferredCheckTest {
     @Test
     void defersOnlyLongPollsAtABusyProxy() {
         Duration poll = Duration.ofMillis(500);
-        assertThat(deferred.suits(poll)).isFalse();
+        assertThat(deferred.suits(1, poll)).isFalse();
         deferred.addFetches(DeferredCheck.FETCHES_MIN);
-        assertThat(deferred.suits(poll)).isTrue();
-        assertThat(deferred.suits(Duration.ofMillis(1))).isFalse();
+        assertThat(deferred.suits(1, poll)).isTrue();
+        assertThat(deferred.suits(0, poll)).isFalse();
+        assertThat(deferred.suits(1, Duration.ofMillis(1))).isFalse();
     }
 }

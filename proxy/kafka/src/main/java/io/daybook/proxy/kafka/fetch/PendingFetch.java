@@ -159,7 +159,7 @@ final class PendingFetch {
         this.executor = request.connection().executor();
         this.clock = components.clock();
         DeferredCheck deferred = components.ends().deferredCheck();
-        this.checkDeferred = message.minBytes() > 0 && deferred.suits(Duration.ofMillis(message.maxWaitMs()));
+        this.checkDeferred = deferred.suits(message.minBytes(), Duration.ofMillis(message.maxWaitMs()));
         this.ownersConfirmed =
                 checkDeferred ? deferred.next() : components.ends().confirmOwners();
         this.pauseNanos = pauseNanos;
