@@ -76,7 +76,7 @@ public final class KafkaFailover implements TopicClient {
                     .map(Node::id)
                     .toList();
             Map<Integer, List<Integer>> assignments = new HashMap<>();
-            // The second replica is the next leader, so the two survivors take turns.
+            // The second replica becomes the next leader. Alternate it, so that both survivors share the partitions.
             partitions.forEach(each -> assignments.put(each.partition(), each.partition() % 2 == 0
                     ? replicas
                     : List.of(replicas.get(0), replicas.get(2), replicas.get(1))));

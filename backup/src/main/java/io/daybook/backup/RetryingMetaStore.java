@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repeats the requests that a metadata store has certainly not applied, so that a short outage does not end an operation
- * of many thousand requests. Thread-safe.
+ * A metadata store that retries requests that failed with UNAVAILABLE, and so were certainly not applied. A short
+ * outage then does not abort an operation of many thousand requests. Thread-safe.
  */
 public final class RetryingMetaStore extends ForwardingMetaStore {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -99,7 +99,7 @@ public final class RetryingMetaStore extends ForwardingMetaStore {
         return store.protectsNewNodes();
     }
 
-    /** Requests in a session are repeated only until it has ended. */
+    /** Returns a view whose requests are retried only while {@code id} is the current session. */
     @Override
     public MetaStore inSession(long id) {
         return new RetryingMetaStore(store.inSession(id), () -> store.sessionId() == id);

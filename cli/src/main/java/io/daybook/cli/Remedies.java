@@ -23,8 +23,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Completes the commands that a message recommends with the connection options of the running command, so that a pasted
- * remedy reaches the same cluster and namespace with the same credentials.
+ * Appends the connection options of the running command to each command that a message recommends (a remedy). A pasted
+ * remedy then reaches the same cluster and namespace with the same credentials.
  *
  * <p>A message recommends a command by putting it in single quotes, or on a line of its own, with the program's name.
  * A command that already has {@code --config}, or that reads the configuration of a bookie or proxy, is meant for
@@ -46,10 +46,8 @@ final class Remedies {
     private final Function<List<String>, CommandLine> model;
 
     /**
-     * Creates the completion for one run of the program.
-     *
-     * @param parsed the parsed command line
-     * @param model returns a model of the program that includes the command with the given arguments
+     * @param parsed the command line of the running command
+     * @param model returns a picocli model of the program that includes the subcommand with the given arguments
      */
     Remedies(ParseResult parsed, Function<List<String>, CommandLine> model) {
         ParseResult last = parsed;
@@ -74,7 +72,7 @@ final class Remedies {
 
     private List<String> optionsFor(List<String> words) {
         CommandSpec target = find(words.subList(1, words.size()));
-        // A bookie's command takes no client settings, but this one needs only the metadata.
+        // A bookie's commands take no client settings. 'rejoin --off' is still completed: it needs only the metadata.
         boolean metadataOnly = target.name().equals("rejoin") && words.contains("--off");
         if (!(isClient(target) || metadataOnly) || words.contains("--config") || words.contains("--help")) {
             return List.of();
@@ -100,7 +98,7 @@ final class Remedies {
                 options.addAll(List.of("--set", key + "=" + value));
             }
         });
-        // Without the placeholder, the remedy for a proxy's cluster would go to a local dev cluster.
+        // The metadata URI is unknown. Without a placeholder for it, the remedy would go to a local dev cluster.
         if (direct && knowsOnlyProxy(effective)) {
             options.addAll(List.of("--metadata", "URI"));
         }
@@ -119,7 +117,7 @@ final class Remedies {
         return command.getCommandSpec();
     }
 
-    /** A janitor has no identity of its own, so it can run with the settings of any client. */
+    /** Returns whether a command can run with any client's settings. A janitor can, as it has no own identity. */
     private static boolean isClient(CommandSpec command) {
         return command.name().equals("janitor") || isDeclaredIn(ClientOptions.class, command.findOption("--config"));
     }
@@ -155,14 +153,14 @@ final class Remedies {
             return ConfigFile.settings(
                     ConfigFile.open(file == null ? null : Path.of(file), given).tree());
         } catch (CommandFailure unreadable) {
-            // The running command reports that itself.
+            // The running command reports the unreadable configuration itself.
             return List.of();
         }
     }
 
     /**
-     * Returns the settings to repeat. A command on a bookie's machine connects with the bookie's certificate, which a
-     * client command uses only with explicit settings.
+     * Returns the settings to pass to the remedy with {@code --set}. If the running command connects with a bookie's
+     * certificate, its {@code bookie.tls.*} settings become {@code client.tls.*}, which a client command reads.
      */
     private Map<String, String> clientSettings(Map<String, String> given, List<ConfigSetting> effective) {
         boolean asBookie = invoked.commandSpec().findOption("--journal") != null

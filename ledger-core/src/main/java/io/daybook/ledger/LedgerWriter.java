@@ -153,9 +153,7 @@ public interface LedgerWriter {
      */
     long lastAddConfirmed();
 
-    /**
-     * Returns the id of the last entry that was submitted, whether or not it is acknowledged, or -1 if there is none.
-     */
+    /** Returns the id of the last submitted entry, whether or not it is acknowledged, or -1 if there is none. */
     long lastAddPushed();
 
     /** Returns the total payload bytes of the submitted entries. */
@@ -248,8 +246,8 @@ public interface LedgerWriter {
     }
 
     /**
-     * Returns whether a bookie of the ensemble has yet to respond to an add. A caller that needs all copies closes the
-     * ledger only afterwards, because a bookie refuses a ledger that is closed when it first looks that ledger up.
+     * Returns whether a bookie of the ensemble has yet to respond to an add. A caller that needs all copies must not
+     * close the ledger until this is false: a bookie rejects the adds if its first metadata lookup finds it closed.
      *
      * @hidden
      */
@@ -278,8 +276,9 @@ public interface LedgerWriter {
     }
 
     /**
-     * Checks whether the first append is likely to succeed, after {@link #advanceLastAddConfirmed} has made the bookies
-     * look the ledger up. Without the metadata store, enough bookies must have done so, and must still respond.
+     * Checks whether the first append is likely to succeed. Call {@link #advanceLastAddConfirmed} first, which makes
+     * the bookies load the ledger's metadata. While the metadata store is unreachable, the result is true only if
+     * enough bookies have loaded the metadata and still respond.
      *
      * @hidden
      */

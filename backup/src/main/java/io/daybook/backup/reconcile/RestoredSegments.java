@@ -9,7 +9,7 @@ import io.daybook.stream.metadata.SegmentInfo.State;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.record.TailState;
 
-/** Turns the links of a plan into the descriptors of segments. */
+/** Builds the {@link SegmentInfo} for each segment ({@link Link}) in the plan that reconciles a restored stream. */
 final class RestoredSegments {
     private RestoredSegments() {}
 
@@ -22,7 +22,7 @@ final class RestoredSegments {
                     ? listed.lost(link.endOffset(), nowMillis)
                     : listed.endingAt(link.endOffset());
         }
-        // A replacement keeps the times of its source, so that open readers recognize it.
+        // Keep the times of the segment that is replaced: open readers recognize a segment by its creation time.
         SegmentInfo before = stream.segment(link.seq());
         boolean wasEnded = before != null && before.ended();
         TailState state =

@@ -37,7 +37,7 @@ public final class Async {
         return result;
     }
 
-    /** Runs {@code task} on {@code loop} as {@link #on} does. If the loop has ended, only the promise fails. */
+    /** Runs {@code task} as {@link #on} does. If the loop has ended, the promise fails; this call does not throw. */
     public static Promise<Void> run(Loop loop, Runnable task) {
         return on(loop, () -> {
             task.run();

@@ -11,8 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An asynchronous semaphore that starts tasks in arrival order. It smooths load, and is no hard limit: a task that waits
- * for a failed server gives its permit back after a while, and a task that has waited too long starts without one.
+ * An asynchronous semaphore that starts tasks in arrival order. It smooths load but is not a hard limit: a slow task,
+ * such as one that waits for a failed server, loses its permit after {@code holdMax}, and a task that has been queued
+ * for {@code waitMax} starts without a permit.
  *
  * <p>Thread safety: thread-safe. It has a lock because the tasks run on different loops. No task runs under the lock.
  *
@@ -25,7 +26,7 @@ public final class ConcurrencyLimit {
     private final Set<Ticket> waiting = new LinkedHashSet<>();
     private int free;
 
-    /** A ticket moves only forward, and may skip states. */
+    /** The state of a ticket. It changes only in the order below, and may skip states. */
     private enum State {
         NEW,
         WAITING,
@@ -52,7 +53,7 @@ public final class ConcurrencyLimit {
         return new Ticket(loop);
     }
 
-    /** The place of one task in the queue, and then its permit. */
+    /** One task's claim to a permit: first its position in the queue, and then the permit itself. */
     public final class Ticket {
         private final Loop loop;
         private final Promise<Void> admitted;
@@ -89,7 +90,7 @@ public final class ConcurrencyLimit {
                 release();
                 admitted.complete(null);
             });
-            // The delay keeps the stack from growing if each task ends immediately, and so admits the next one.
+            // Start in a new loop task, or a chain of tasks that finish immediately would grow the stack.
             return admitted.whenComplete((start, cancelled) -> timeout.cancel())
                     .thenCompose(start -> Async.delay(loop, Duration.ZERO));
         }

@@ -20,9 +20,7 @@ public final class Futures {
 
     private Futures() {}
 
-    /**
-     * Returns the underlying failure, without any {@link CompletionException} or {@link ExecutionException} wrappers.
-     */
+    /** Returns the underlying failure, without {@link CompletionException} or {@link ExecutionException} wrappers. */
     public static Throwable cause(Throwable failure) {
         Throwable cause = failure;
         while ((cause instanceof CompletionException || cause instanceof ExecutionException)

@@ -34,7 +34,7 @@ public class Promise<T> extends LoopFuture<T> {
     private final Loop loop;
 
     @Nullable
-    // The links of the loop's OpenPromises list.
+    // The neighbours of this promise in the loop's list of incomplete promises (OpenPromises).
     Promise<?> older;
 
     @Nullable
@@ -287,9 +287,7 @@ public class Promise<T> extends LoopFuture<T> {
         }
     }
 
-    /**
-     * Submits a task to the loop. Returns false if the loop has stopped, so that the caller must complete the promise.
-     */
+    /** Submits a task to the loop. Returns false if the loop has stopped; the caller then completes the promise. */
     private boolean post(Runnable task) {
         return Futures.tryExecute(loop, task);
     }

@@ -9,7 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SharedRequest} for each key. The results for one key are delivered in the order of the calls.
+ * Coalesces concurrent requests for the same key, as {@link SharedRequest} does for a single request. At most one
+ * request per key is in flight, and the results for a key are delivered in the order of the calls.
  *
  * <p>Thread safety: confined to the loop.
  *
@@ -23,7 +24,7 @@ public final class SharedRequests<K, T extends @Nullable Object> {
     /** For each key with a request in flight, the callers that wait for the next request. */
     private final Map<K, List<Promise<T>>> waiting = new LinkedHashMap<>();
 
-    /** @param request includes its own retries. If it fails, the callers of the next request fail too. */
+    /** @param request must do its own retries: its failure also fails the callers that wait for the next request */
     public SharedRequests(Function<K, Promise<T>> request, Loop loop) {
         this.request = request;
         this.loop = loop;

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A metadata store that delegates its calls, as the base class of a decorator. {@link #inSession} and {@link #protect}
- * keep their defaults, because their requests would otherwise bypass the decorator.
+ * The base class of decorators: a metadata store that delegates to another store. {@link #inSession} and
+ * {@link #protect} are not delegated, because their requests would then bypass the decorator.
  *
  * @hidden
  */

@@ -34,7 +34,7 @@ public final class MetaException extends DaybookException {
         BAD_VERSION(Advice.RETRY),
         /** The node has children. Nothing was written. */
         NOT_EMPTY(Advice.GIVE_UP),
-        /** The response was lost, so the write may or may not have been applied (R7). */
+        /** The response was lost, so the write may or may not have been applied. */
         AMBIGUOUS(Advice.RETRY),
         /** No server could be reached. Nothing was written. */
         UNAVAILABLE(Advice.RETRY),

@@ -103,16 +103,18 @@ public interface MetaStore extends AutoCloseable {
     Watch watch(String path, Runnable changed, Loop loop);
 
     /**
-     * Reports the changes of all nodes below {@code root}, at the cost of one watch. A store that cannot do that never calls the listener.
+     * Reports the changes of all nodes below {@code root} with a single watch. A store that does not support tree
+     * watches never calls the listener.
      */
     default Watch watchTree(String root, TreeListener listener, Loop loop) {
         return () -> {};
     }
 
     /**
-     * Returns a positive number while a {@link #watchTree tree watch} covers {@code path}, and otherwise {@link #NO_EVENTS} or {@link #EVENTS_INTERRUPTED}.
-     * For as long as the number stays the same, the watches of the path miss no change, and each is called before any response that
-     * reflects the change completes on the same loop.
+     * Returns a number that identifies the current period of uninterrupted notifications for {@code path}. It is
+     * positive while a {@link #watchTree tree watch} covers the path, and otherwise {@link #NO_EVENTS} or
+     * {@link #EVENTS_INTERRUPTED}. While the number stays the same, the watches of the path miss no change, and each
+     * watch is called before any response that reflects the change completes on the same loop.
      */
     default long eventEpoch(String path) {
         return NO_EVENTS;
@@ -125,16 +127,16 @@ public interface MetaStore extends AutoCloseable {
     long sessionId();
 
     /**
-     * Returns a number that changes when a connection is lost or established, before any response of the next connection completes. While it stays the same,
-     * the store cannot have been restarted.
+     * Returns a number that changes when a connection is lost or established, before any response on the new connection
+     * completes. While the number stays the same, the store cannot have been restarted.
      */
     default long connectionId() {
         return sessionId();
     }
 
     /**
-     * Returns a number that increases when this store notices that the metadata was loaded from a backup. Versions start at 0 again then,
-     * so one that was read earlier no longer identifies the content of its node.
+     * Returns a number that increases when this store notices that the metadata was loaded from a backup. Node versions
+     * then restart at 0, so a version that was read earlier no longer identifies the content of its node.
      */
     default long generation() {
         return 0;
@@ -156,9 +158,7 @@ public interface MetaStore extends AutoCloseable {
     /** Calls {@code listener} on {@code loop} whenever the state of the session changes. */
     Watch watchSession(SessionListener listener, Loop loop);
 
-    /**
-     * Closes the session, which deletes its ephemeral nodes. Later requests fail with REFUSED, which is not retryable.
-     */
+    /** Closes the session, which deletes its ephemeral nodes. Later requests fail with REFUSED (not retryable). */
     @Override
     void close();
 
@@ -184,7 +184,8 @@ public interface MetaStore extends AutoCloseable {
      * @param createdMillis the creation time on the store's clock, in milliseconds since the epoch
      * @param ephemeralOwner the session that owns the node, or 0 if it is persistent
      * @param modifiedMillis when the data was last written, on the store's clock
-     * @param createdTransaction the transaction that created the node; a later transaction has a higher id, whatever the clock does, but a rollback lets ids be used again
+     * @param createdTransaction the id of the transaction that created the node. Ids increase regardless of the clock,
+     *     but can be reused after the store is rolled back to an earlier state.
      * @param modifiedTransaction the transaction that last wrote the data
      * @hidden
      */
@@ -197,7 +198,7 @@ public interface MetaStore extends AutoCloseable {
             long modifiedMillis,
             long createdTransaction,
             long modifiedTransaction) {
-        /** Creates a node whose transactions are unknown. */
+        /** Creates a node whose transaction ids are unknown. */
         public Node(
                 byte[] data,
                 int version,
@@ -273,7 +274,7 @@ public interface MetaStore extends AutoCloseable {
         /** The node may have been created, changed or deleted. */
         void onChanged(String path);
 
-        /** Changes are reported from now on, for the first time or after an interruption. Earlier ones may have been missed. */
+        /** Called when reporting starts, or resumes after an interruption. Earlier changes may have been missed. */
         void onResumed();
     }
 

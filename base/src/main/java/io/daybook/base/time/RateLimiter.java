@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A token bucket, which gains one permit per interval and starts full. It never waits itself: a caller either skips its
- * work, or delays it by {@link #delay}. Thread-safe.
+ * A token bucket that starts full and refills at a constant rate. It never blocks: a caller either skips its work if
+ * {@link #tryAcquire} fails, or calls {@link #charge} and waits for {@link #delay}. Thread-safe.
  *
  * @hidden
  */
@@ -16,7 +16,7 @@ public final class RateLimiter {
     private final long intervalNanos;
     private final long burstNanos;
 
-    /** The time at which the bucket is empty. It is in the future while more permits were taken than it had. */
+    /** The time at which the bucket held, or will hold, zero permits. It is in the future while in debt. */
     private final AtomicLong emptyNanos;
 
     /** @param burst the number of permits that the bucket holds */
@@ -42,13 +42,13 @@ public final class RateLimiter {
         }
     }
 
-    /** Takes permits even if the bucket lacks them. */
+    /** Takes permits unconditionally, which puts the bucket in debt if it has too few. */
     public void charge(long permits) {
         long now = clock.nanos();
         emptyNanos.updateAndGet(before -> afterTaking(permits, before, now));
     }
 
-    /** Returns how long it takes until the permits that were charged in advance have accrued. */
+    /** Returns the time until the debt from {@link #charge} is paid off, or zero if there is none. */
     public Duration delay() {
         return Duration.ofNanos(Math.max(0, emptyNanos.get() - clock.nanos()));
     }

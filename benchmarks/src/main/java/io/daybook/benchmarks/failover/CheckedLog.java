@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
 /**
- * The progress of one stream or partition with one writer and at most one consumer. Each record is a function of its
- * offset, so a lost, duplicated or reordered one causes a {@link VerificationException}.
+ * Tracks and verifies one stream or partition with one writer and at most one consumer. A record's content is derived
+ * from its offset, so a lost, duplicated or reordered record causes a {@link VerificationException}.
  *
  * <p>Thread safety: the writer, the reader and the committer may each have a thread, and any thread may read the state.
  */
@@ -84,7 +84,7 @@ public final class CheckedLog {
         return delivered;
     }
 
-    /** Notes an acknowledged commit. It ends a pause only if it advances the offset. */
+    /** Notes an acknowledged commit. Only a commit that advances the offset ends the measured commit pause. */
     public void onCommitted(long offset) {
         if (offset > committed) {
             commits.onCompletion();

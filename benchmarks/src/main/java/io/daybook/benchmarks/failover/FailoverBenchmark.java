@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * Injects faults into temporary clusters under verified load, and measures the pauses of the clients. The faults that
  * need a ZooKeeper ensemble or many streams each run on a separate cluster.
  *
- * <p>Thread safety: for use by one thread.
+ * <p>Thread safety: for use by one thread. An instance can run once.
  */
 public final class FailoverBenchmark {
     private static final int ENSEMBLE_SIZE = 3;
@@ -39,11 +39,7 @@ public final class FailoverBenchmark {
     private volatile boolean aborted;
     private volatile boolean clientsRunning;
 
-    /**
-     * Creates a benchmark that can run once.
-     *
-     * @param report receives each result, so it has the earlier ones if the run fails
-     */
+    /** @param report receives each result immediately, so a failed run keeps its earlier results */
     public FailoverBenchmark(
             FailoverPlan plan, FailoverSetup setup, ComparisonWorkspace workspace, FailoverReport report) {
         this.plan = plan;
@@ -150,7 +146,10 @@ public final class FailoverBenchmark {
         }
     }
 
-    /** Running clients notice an abort by themselves, and would wait for timeouts if their servers were killed first. */
+    /**
+     * Closes the cluster on an abort, unless clients are running. They notice the abort by themselves, and would wait
+     * for timeouts if their servers were killed first.
+     */
     private void closeOnAbort(Runnable closeCluster) {
         clientsRunning = false;
         workspace.onAbort(() -> {
@@ -189,7 +188,7 @@ public final class FailoverBenchmark {
         throw new IOException("the readers keep leaving their proxy without a fault; use an idle machine");
     }
 
-    /** Returns false, and injects nothing, if the fault would miss the readers. */
+    /** Measures one fault. Returns false without injecting it if the server to fail has no readers. */
     private boolean tryMeasure(String system, FailoverSubject subject, FailoverFault fault, int round)
             throws IOException {
         try (LoadSession session = newSession()) {

@@ -3,7 +3,10 @@ package io.daybook.benchmarks.failover;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A fault of the failover benchmark, with the longest pause that it should cause. */
+/**
+ * A fault of the failover benchmark. Its arguments are the longest acceptable pauses in seconds, first for Daybook's
+ * clients and then for Kafka clients; null means no target.
+ */
 public enum FailoverFault {
     /** No fault, which shows the pauses that the load and the machine cause. */
     NONE(null, null),
@@ -53,7 +56,7 @@ public enum FailoverFault {
         return this == PAUSE || this == PAUSE_ALL || this == ZOOKEEPER_DOWN;
     }
 
-    /** Returns whether a Kafka broker can take the place of the proxy. */
+    /** Returns whether the fault can also be injected into stock Kafka, with a broker instead of the proxy. */
     public boolean appliesToBrokers() {
         return this == NONE
                 || this == KILL

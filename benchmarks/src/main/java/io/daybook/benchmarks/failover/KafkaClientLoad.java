@@ -22,12 +22,12 @@ final class KafkaClientLoad {
     KafkaClientLoad(ClassLoader adapters, String bootstrap) throws IOException {
         this.adapters = adapters;
         this.bootstrap = bootstrap;
-        // The names of the groups have the same hash code, so one server coordinates both.
+        // "Aa" and "BB" have the same hash code, so one server coordinates both groups.
         add("classic", "classic", "bench-Aa", FailoverCluster.PROXIES, true);
         add("consumer", "consumer", "bench-BB", FailoverCluster.PROXIES, true);
     }
 
-    /** Creates a further topic without a consumer, whose partitions the broker at {@code port} leads, and starts it. */
+    /** Creates a topic without a consumer, led entirely by the broker at {@code port}, and starts its producer. */
     void addManyPartitions(int count, int port, LoadSession session) throws IOException {
         TopicClient client = add("many", "classic", "bench-many", count, false);
         client.createLedBy(port);
@@ -54,7 +54,7 @@ final class KafkaClientLoad {
         }
     }
 
-    /** Returns the partitions of each topic. They have the names of their streams. */
+    /** Returns the partitions of each topic. A partition is named after the Daybook stream that would store it. */
     Map<String, List<CheckedLog>> logs() {
         return logs;
     }

@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 
-/** Stock Kafka brokers under faults. The victim coordinates the groups, and leads a partition of each topic. */
+/** Stock Kafka under test. The broker to fail (the victim) coordinates the groups and leads a partition per topic. */
 final class KafkaSubject implements FailoverSubject {
     private final FailoverPlan plan;
     private final KafkaCluster cluster;
     private final KafkaClientLoad clients;
     private int victim;
-    // The number of further partitions that the first victim will lead.
+    // The number of extra partitions that are still to be created for KILL_MANY. The first victim will lead them.
     private int partitionsToAdd;
     private int leaderOfMany = -1;
 

@@ -1,8 +1,8 @@
 package io.daybook.benchmarks.failover;
 
 /**
- * Kafka's Java client, for one topic and one group. It is implemented by {@code adapters/KafkaFailover.java}, because this
- * module does not depend on Kafka. All methods block, and are for use by one thread.
+ * Kafka's Java client, for one topic and one group. It is implemented by {@code adapters/KafkaFailover.java}, because
+ * this module does not depend on Kafka. All methods block, and are for use by one thread.
  */
 public interface TopicClient {
     /** Waits for the brokers, and creates the topic. */

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to repair a ledger that is marked as under-replicated. It takes the ledger's repair lock, executes the
- * steps of {@link RepairPlan} until one of them ends the attempt, and releases the lock (R73).
+ * One attempt to repair a ledger that has a {@link RepairMark}, which flags it as under-replicated. The attempt takes
+ * the ledger's repair lock, executes the steps of {@link RepairPlan} until a step ends it, and releases the lock (R73).
  *
  * <p>Every step is idempotent. A crash leaves the mark in place, and at worst some copies that no metadata refers to.
  *
@@ -163,7 +163,7 @@ final class LedgerRepair {
     }
 
     private Promise<RepairOutcome> run() {
-        // A bookie that is stopping has not found out anything about the ledger.
+        // A failure while this bookie is stopping says nothing about the ledger, so it is not stored in the mark.
         return start().recoverWith(
                         DaybookException.class,
                         failure -> client.closed()
@@ -261,7 +261,7 @@ final class LedgerRepair {
         });
     }
 
-    /** Removes the hints about sealed fragments. Called when all sealed fragments have their copies. */
+    /** Removes the hints about sealed fragments, which get no more entries. Called once they have all their copies. */
     private Promise<Void> forgetHints(LedgerMetadata metadata) {
         List<RepairHint> handled = request.hints().stream()
                 .filter(hint -> metadata.closed()

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Finds and reassigns unassigned copies after the metadata was restored from a backup. A copy is unassigned if its
  * bookie is not listed in the ledger's restored metadata.
  *
- * <p>An unassigned copy can be the only remaining one. For example, a ledger was moved after the backup, and its old
+ * <p>An unassigned copy can be the only remaining copy. For example, a ledger was moved after the backup, and its old
  * bookies have deleted their copies. The restored metadata lists only those old bookies.
  *
  * <p>Thread safety: all methods may be called from any thread. Promises complete on the loop of the

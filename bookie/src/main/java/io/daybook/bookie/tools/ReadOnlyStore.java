@@ -7,7 +7,7 @@ import io.daybook.base.seam.MetaStore;
 import java.util.List;
 
 /**
- * A read-only view of a metadata store, for a trial run of a bookie's startup check. Every write fails with
+ * A read-only view of a metadata store, for a dry run of a bookie's startup check. Every write fails with
  * {@link WriteAttempted}.
  */
 public final class ReadOnlyStore extends ForwardingMetaStore {
@@ -15,7 +15,7 @@ public final class ReadOnlyStore extends ForwardingMetaStore {
         super(store);
     }
 
-    /** The code under trial tried to write to the metadata store. */
+    /** Signals that the dry run tried to write to the metadata store. */
     public static final class WriteAttempted extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -129,7 +129,7 @@ final class BenchFailover implements Callable<Integer> {
     @Mixin
     private final WorkspaceOption data = new WorkspaceOption();
 
-    /** Ignores the user's client configuration, because the temporary proxies have neither TLS nor tokens. */
+    /** Moves streams to a proxy. Ignores the user's configuration: the temporary proxies have no TLS or tokens. */
     private record ConnectedMover(ProxyLinks links, ProxyCalls calls, String url) implements StreamMover {
         static StreamMover open(HostPort proxy) {
             ProxyLinks links = ProxyLinks.plain(() -> null);

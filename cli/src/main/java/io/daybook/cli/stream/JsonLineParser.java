@@ -25,15 +25,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the lines of one input in the format {@code json}. It also accepts the forms of the HTTP API that cannot be
- * misread. They differ in one field: {@code value} is text here, and base64 there. Not thread-safe.
+ * Parses the lines of one input in the format {@code json}. It also accepts records in the format of the HTTP API where
+ * they are unambiguous: {@code value} is text here, but base64 in the HTTP API. Not thread-safe.
  */
 final class JsonLineParser {
     private static final JsonFactory FACTORY = new JsonFactory();
     private static final String BASE64_SUFFIX = "Base64";
     private static final String AS_IT_IS = "to store each line as it is, use --format text";
 
-    /** Whether the input has had the field {@code text}, which suggests that its values are in base64. */
+    /** Whether a line had the field {@code text}, which suggests the HTTP API's format with base64 values. */
     private boolean sawText;
 
     private boolean warnedOfTxid;
@@ -119,7 +119,7 @@ final class JsonLineParser {
         return field;
     }
 
-    /** Combines two spellings of a field. A null in one yields to a value in the other. */
+    /** Merges two forms of a field, such as key and keyBase64. A null is ignored; two different values are invalid. */
     private static byte @Nullable [] merge(String field, byte @Nullable [] earlier, byte @Nullable [] later) {
         if (earlier != null && later != null && !Arrays.equals(earlier, later)) {
             throw givenTwice(field);
@@ -171,7 +171,7 @@ final class JsonLineParser {
         }
     }
 
-    /** Checks a field that {@code stream read} prints, and that the stream assigns anew. */
+    /** Validates a field that {@code stream read} prints but an append ignores, because the stream assigns it. */
     private static void requireNumber(JsonParser json, String field) throws IOException {
         if (!json.currentToken().isNumeric() && !json.getText().matches("\\d+")) {
             throw new Invalid(
@@ -260,8 +260,8 @@ final class JsonLineParser {
     }
 
     /**
-     * Explains why a line that either JSON format has rejected is not one JSON object in UTF-8. Returns null if it is
-     * one. Never quotes the line, which may be confidential.
+     * Explains why a rejected line, in format {@code json} or {@code ndjson}, is not a single JSON object in UTF-8.
+     * Returns null if the syntax is not the problem. Never quotes the line, which may be confidential.
      */
     static @Nullable String syntaxProblem(byte[] line) throws IOException {
         String text;

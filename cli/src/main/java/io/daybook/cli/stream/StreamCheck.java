@@ -142,7 +142,7 @@ final class StreamCheck extends ConnectedCommand {
             }
             throw failure;
         }
-        // A copy is also missing if its segment has just been removed.
+        // Read the metadata again: a segment that was removed during the check has rightly lost its copy.
         return evicted(readMetadata(stream, nodes, loop)).stream()
                 .filter(segment -> problems.containsKey(segment.copy()))
                 .map(segment -> "segment %d is evicted, but %s".formatted(segment.seq(), problems.get(segment.copy())))

@@ -54,7 +54,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
         LogStream stream = open(namespace);
         Connection connection = direct;
         if (connection == null) {
-            // A proxy runs a janitor for as long as it responds.
+            // A proxy that responds also runs a janitor, so there is no need to check for one.
             return compact(stream, info -> {});
         }
         try (SameClusterStore store = connection.openBoundStore()) {
@@ -89,7 +89,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
         return ExitCode.OK;
     }
 
-    /** Shows the progress of each pass until the request ends. Returns the last description. */
+    /** Shows the progress of each compaction pass until the request ends. Returns the latest stream info. */
     static StreamInfo followRequest(Supplier<StreamInfo> describe, StreamInfo start, long tail) {
         StreamInfo info = start;
         for (int pass = 1; checkedStatus(info).requested(); pass++) {
@@ -98,7 +98,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
         return info;
     }
 
-    /** Shows progress until the request ends, or a pass stops before {@code tail}. Returns the last description. */
+    /** Shows progress until the request ends, or a pass stops before {@code tail}. Returns the latest stream info. */
     private static StreamInfo followPass(Supplier<StreamInfo> describe, StreamInfo start, int pass, long tail) {
         long cleanBefore = checkedStatus(start).cleanOffset();
         int percent = 0;

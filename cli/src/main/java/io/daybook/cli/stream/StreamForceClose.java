@@ -44,7 +44,7 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
 
-    // Null through a proxy.
+    // Null if the command connects through a proxy.
     private @Nullable StreamNodes nodes;
 
     @Override

@@ -109,7 +109,7 @@ public final class FailureCodes {
         };
     }
 
-    /** Returns whether a bookie has denied access. The client reports that as retriable, because rules are reloaded. */
+    /** Returns whether a bookie denied access. Searches the causes, as the client wraps a denial as retriable. */
     public static boolean isDeniedByBookie(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .anyMatch(LedgerException.Unauthorized.class::isInstance);

@@ -40,11 +40,7 @@ final class LedgerDeletion {
     private final long connection;
     private int attempts;
 
-    /**
-     * Creates the deletion.
-     *
-     * @param force whether to delete the ledger even if recovery cannot close it
-     */
+    /** @param force whether to delete the ledger even if recovery cannot close it */
     LedgerDeletion(LedgerId ledger, OpenOptions options, boolean force, ClientLoop clientLoop, Promise<Void> result) {
         this.ledger = ledger;
         this.options = options;
@@ -83,7 +79,10 @@ final class LedgerDeletion {
                         failure -> fail(MetadataFailures.of(ledger, failure)));
     }
 
-    /** The restored metadata may need the ledger again, and its ensembles may be outdated. */
+    /**
+     * Fails the deletion, and returns true, if the metadata was restored from a backup since the deletion began. The
+     * restored metadata may need the ledger again, and the ensembles that were read may be outdated.
+     */
     private boolean failIfRestored() {
         boolean restored = generation != metadata.generation();
         if (restored) {

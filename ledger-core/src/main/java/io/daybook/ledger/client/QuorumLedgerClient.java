@@ -78,11 +78,7 @@ final class QuorumLedgerClient implements LedgerClient {
     private final Closing closing;
     private volatile boolean closed;
 
-    /**
-     * Creates the client.
-     *
-     * @param closeAfter steps that run in order after the client's own resources are closed
-     */
+    /** @param closeAfter steps that run in order after the client's own resources are closed */
     QuorumLedgerClient(
             EntryLimit entryLimit,
             LedgerMetadataStore metadata,
@@ -103,6 +99,7 @@ final class QuorumLedgerClient implements LedgerClient {
         Duration addTimeout = clientLoops.values().iterator().next().config().addTimeout();
         closeSteps.add(() -> endHandles(pendingAddsTimeout(addTimeout)));
         closeSteps.add(this::closeConnections);
+        // Closing the connections fails the remaining adds. Wait again, so that their repair hints are stored.
         closeSteps.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
         closeSteps.addAll(closeAfter);
         this.closing = new Closing(
@@ -232,7 +229,7 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerReader> openKnown(LedgerId ledger, LedgerMetadata known, OpenOptions options) {
-        // Version 0 is at most that of the known metadata, so the reader still applies every later change.
+        // The real version of the known metadata is not available. With 0, the reader applies every later change.
         return runOn(
                 loop(ledger, options),
                 (clientLoop, result) -> deliver(
@@ -366,10 +363,7 @@ final class QuorumLedgerClient implements LedgerClient {
                         result));
     }
 
-    /**
-     * Completes {@code result} with the outcome of {@code source}, and prefixes a failure's message with
-     * {@code context}.
-     */
+    /** Completes {@code result} as {@code source} completes. Prefixes a failure's message with {@code context}. */
     private static <T> void forward(Promise<T> source, String context, Promise<T> result) {
         source.onComplete(
                 result::complete, failure -> result.completeExceptionally(asLedgerException(context, failure)));
@@ -473,7 +467,7 @@ final class QuorumLedgerClient implements LedgerClient {
         }
     }
 
-    /** Reads the metadata and checks the password, then calls {@code next}. Fails {@code result} if either step fails. */
+    /** Reads the metadata, checks the password and calls {@code next}. Fails {@code result} if either step fails. */
     private <T> void withMetadata(
             LedgerId ledger,
             OpenOptions options,

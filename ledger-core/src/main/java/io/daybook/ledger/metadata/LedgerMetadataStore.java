@@ -31,7 +31,8 @@ public final class LedgerMetadataStore {
     // A creation is repeated if an application has already chosen the generated id.
     private static final int ID_ATTEMPTS_MAX = 64;
 
-    // After a metadata restore, generated ids continue above the highest id in use, and must keep at most 18 digits.
+    // Applications must choose ids below this limit. After a metadata restore, generated ids continue above the highest
+    // id in use, and must still have at most 18 digits.
     private static final long CHOSEN_ID_LIMIT = 1L << 59;
 
     private final MetaStore store;
@@ -54,7 +55,7 @@ public final class LedgerMetadataStore {
         this.firstConnection = store.connectionId();
     }
 
-    /** See {@link MetaStore#generation}. */
+    /** Returns the {@link MetaStore#generation}, which increases when the metadata is restored from a backup. */
     public long generation() {
         return store.generation();
     }
@@ -118,8 +119,8 @@ public final class LedgerMetadataStore {
     }
 
     /**
-     * Reads the metadata for a recovery. An open ledger may be stale, which the recovery's first compare-and-set
-     * detects. Any other result is linearizable.
+     * Reads the metadata for a recovery. A result in state OPEN may be stale, which the recovery's first
+     * compare-and-set detects. Any other result is linearizable.
      */
     public Promise<@Nullable Versioned<LedgerMetadata>> readLikelyOpen(LedgerId id, Loop loop) {
         return read(id, loop)
@@ -131,8 +132,8 @@ public final class LedgerMetadataStore {
     /**
      * Replaces the metadata if its node still has {@code expectedVersion}.
      *
-     * <p>Use the other overload if the connection on which the version was read is known. This one assumes the first
-     * connection of this store, and so needs an extra read after any reconnection.
+     * <p>Prefer the overload with a {@code connection} if the caller knows on which connection it read the version.
+     * This overload assumes the store's first connection, and so needs an extra read after any reconnection.
      */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
         return compareAndSet(id, next, expectedVersion, firstConnection, loop);
@@ -241,23 +242,20 @@ public final class LedgerMetadataStore {
         return Async.on(loop, () -> translateFailure(id, loop, "read", tombstones.exists(id, loop)));
     }
 
-    /**
-     * Returns the {@link MetaStore#connectionId}. While it stays the same, a read never returns older
-     * data than an earlier read. {@link #list} starts with a linearizable read.
-     */
+    /** Returns the {@link MetaStore#connectionId}. While it stays the same, reads never go back in time. */
     public long connectionId() {
         return store.connectionId();
     }
 
     /**
-     * Lists the ids of all ledgers in ascending order. Ledgers that are created or deleted during the call may or may
-     * not be included. The call fails rather than return an incomplete list.
+     * Lists the ids of all ledgers in ascending order, starting with a linearizable read. Ledgers that are created or
+     * deleted during the call may or may not be included. The call fails rather than return an incomplete list.
      */
     public Promise<long[]> list(Loop loop) {
         return listed(Async.on(loop, new LedgerListing(store, layout, loop)::ids));
     }
 
-    /** Lists some of the ids from {@code first} on in ascending order, without skipping any. */
+    /** Lists one page of ids from {@code first} on, in ascending order. The page is empty if there are no more. */
     public Promise<long[]> listFrom(LedgerId first, Loop loop) {
         return listed(Async.on(loop, new LedgerPage(store, layout, first.value(), loop)::ids));
     }
@@ -313,7 +311,7 @@ public final class LedgerMetadataStore {
                         }));
     }
 
-    /** Leaves a long run of ids that an application has chosen, instead of trying each of them. */
+    /** After half of the attempts, makes the generator jump ahead, to skip a long range of application-chosen ids. */
     private Promise<?> skipChosenIds(LedgerId taken, int attemptsLeft, Loop loop) {
         return attemptsLeft == ID_ATTEMPTS_MAX / 2 ? ids.advancePast(taken.value(), loop) : loop.completed(null);
     }

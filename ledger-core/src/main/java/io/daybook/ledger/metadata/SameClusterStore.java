@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *   <li>While the id is different, all requests fail with REFUSED.
  *   <li>While the id is missing, for example during a restore, all requests fail with UNAVAILABLE, so that nothing is
  *       written to an empty tree.
- *   <li>While a {@link Rollback} is pending, so do the requests of a store from {@link #openForStreams}.
+ *   <li>While a {@link Rollback} is pending (ZooKeeper was started from older files), all requests of a store from
+ *       {@link #openForStreams} fail with UNAVAILABLE.
  * </ul>
  *
  * <p>Requests succeed again once the original id is back. A cluster that never had an instance id passes the check as
@@ -105,7 +106,10 @@ public final class SameClusterStore extends ForwardingMetaStore {
                 .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics, false));
     }
 
-    /** Opens the cluster for a client of streams, which would use acknowledged offsets again if it acted on metadata that was rolled back. */
+    /**
+     * Opens the cluster for a client of streams. The store also rejects requests while a {@link Rollback} is pending,
+     * because a writer that acted on the older metadata would reuse acknowledged offsets.
+     */
     public static Promise<SameClusterStore> openForStreams(
             MetaStore store, MetadataUri uri, Loop loop, Metrics metrics) {
         return ClusterLayout.open(store, uri, loop)
@@ -122,14 +126,15 @@ public final class SameClusterStore extends ForwardingMetaStore {
         return uri;
     }
 
-    /** Returns whether the last check has found no instance id, the instance id of a different cluster, or a rollback. */
+    /** Returns whether the last check found no instance id, the id of a different cluster, or a rollback. */
     public boolean lost() {
         return lastFailure != null;
     }
 
     /**
-     * Finds out whether a bookie has had the chance to detect a {@link Rollback}. Requests succeed while all bookies are down, but nothing should be
-     * deleted on such metadata. Always completes with true unless this store is from {@link #openForStreams}.
+     * Completes with whether any bookie has checked the metadata for a {@link Rollback}. Call it before deleting data:
+     * only bookies can detect a rollback, and requests succeed unchecked while all bookies are down. Always completes
+     * with true unless this store is from {@link #openForStreams}.
      */
     public Promise<Boolean> isCheckedByBookies(Loop loop) {
         RollbackCheck check = rollbackCheck;
@@ -137,7 +142,9 @@ public final class SameClusterStore extends ForwardingMetaStore {
     }
 
     /**
-     * Runs a request that concerns data with a single copy. Other requests proceed after an election although one bookie has not checked for a {@link Rollback} yet.
+     * Runs {@code request} after waiting for every bookie to check for a {@link Rollback}. After a ZooKeeper election,
+     * other requests proceed while one bookie has not checked yet. That is unsafe for data with an ack quorum of 1,
+     * because that bookie may be the only one that could notice the rollback.
      */
     public <T extends @Nullable Object> Promise<T> afterEveryBookie(Supplier<Promise<T>> request, Loop loop) {
         RollbackCheck check = rollbackCheck;
@@ -313,7 +320,10 @@ public final class SameClusterStore extends ForwardingMetaStore {
                 });
     }
 
-    /** Fails during a rollback. Completes with false if one has ended since {@code id} was read, which creates that node again. */
+    /**
+     * Fails if a rollback is pending. Completes with false if the node {@code id} is outdated, because a rollback has
+     * ended since it was read and has created the node again.
+     */
     private Promise<Boolean> isCurrent(@Nullable Node id, MetaStore asked, Loop loop) {
         if (rollbackCheck == null) {
             return loop.completed(true);

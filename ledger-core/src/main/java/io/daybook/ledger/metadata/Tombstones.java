@@ -42,8 +42,8 @@ public final class Tombstones {
     }
 
     /**
-     * Checks whether the ledger had a tombstone when the caller's last write was applied. On the connection of that
-     * write, a plain read is at least as recent.
+     * Checks whether the ledger had a tombstone when the caller's last write was applied. A plain read suffices on the
+     * connection of that write; after a reconnection, this method reads linearizably.
      *
      * @param connection the {@link MetaStore#connectionId} from before that write
      */
@@ -54,8 +54,8 @@ public final class Tombstones {
     }
 
     /**
-     * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
-     * that is rejected.
+     * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the error of the rejected
+     * operation, such as BAD_VERSION for the metadata or NODE_EXISTS for the tombstone.
      *
      * @param replaceExisting whether to first delete the tombstone of an earlier ledger with this id. The old tombstone
      *     cannot simply be kept, because bookies rescan only the slices whose children have changed.

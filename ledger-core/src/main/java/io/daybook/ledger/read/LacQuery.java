@@ -24,17 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One query for a ledger's LAC, sent to all bookies of the last fragment (R63). It completes when the responding
- * bookies intersect every ack quorum or, in the fast mode, at the first response above a known LAC.
+ * One query for a ledger's LAC (last add confirmed), sent to all bookies of the last fragment (R63). It completes when
+ * the responding bookies intersect every ack quorum or, if the caller knows a LAC, at the first higher response.
  *
  * <p>Thread safety: confined to the reader's loop.
  */
 final class LacQuery {
     private static final Logger LOG = LoggerFactory.getLogger(LacQuery.class);
 
-    /**
-     * The value of {@code knownLac} that makes the query wait until the responding bookies intersect every ack quorum.
-     */
+    /** The value of {@code knownLac} that makes the query wait until the responses intersect every ack quorum. */
     static final long FULL_COVERAGE = Long.MAX_VALUE;
 
     private final LedgerId ledger;
@@ -72,7 +70,7 @@ final class LacQuery {
      *
      * @param knownLac {@link #FULL_COVERAGE}, or the LAC that the caller already knows. In the second case, the first
      *     response with a higher LAC completes the query. If no response is higher, the query waits until all bookies
-     *     have responded, have failed or are known to be silent, and needs one valid response.
+     *     have responded, have failed or appear to hang, and needs one valid response.
      */
     static Promise<Long> start(
             LedgerId ledger,

@@ -34,13 +34,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads entries with one request to one bookie, and falls back to other replicas. It starts with the bookie that
- * {@link ReplicaSelector} prefers, moves to the next after an error, and sends a speculative read when a bookie is
- * slow. If no bookie returns the first entry, it refreshes the ledger's metadata and retries once if the ensemble has
- * changed (R62). While the metadata store does not respond, it asks all bookies for a confirmed entry of a stream.
+ * {@link ReplicaSelector} prefers, moves to the next after an error, and sends a speculative (hedged) read when a
+ * bookie is slow. If no bookie returns the first entry, it refreshes the ledger's metadata and retries once if the
+ * ensemble has changed (R62). If the metadata store does not respond, it searches all bookies of the cluster, but only
+ * for a confirmed entry of a stream.
  *
  * <p>One response can carry several entries in two ways. A strided read works if every bookie advertises it; in a
- * striped ledger its entries are one ensemble size apart. BookKeeper's batch read works if the ledger is not striped.
- * Otherwise each entry needs its own request.
+ * striped ledger (ensemble larger than the write quorum) its entries are one ensemble size apart. BookKeeper's batch
+ * read works if the ledger is not striped. Otherwise each entry needs its own request.
  *
  * <p>The caller owns the returned entries, which share the memory of their response. Confined to the reader's loop.
  */
@@ -115,10 +116,7 @@ final class ReplicaReader {
         return replication.ensemble() == replication.writeQuorum() ? 1 : replication.ensemble();
     }
 
-    /**
-     * Returns the last entry id of the fragment that contains {@code entry}, or {@code Long.MAX_VALUE} for the last
-     * fragment.
-     */
+    /** Returns the last entry id of the fragment of {@code entry}, or {@code Long.MAX_VALUE} in the last fragment. */
     long fragmentEnd(long entry) {
         for (Fragment fragment : tail.metadata().fragments()) {
             if (fragment.firstEntry() > entry) {
@@ -209,9 +207,7 @@ final class ReplicaReader {
         scheduleHedgeCheck();
     }
 
-    /**
-     * The state of one {@link #read} call, which tries one bookie after another until a response passes verification.
-     */
+    /** One {@link #read} call, which tries one bookie after another until a response passes verification. */
     private final class Read {
         private final long first;
         private final int stride;
@@ -337,8 +333,7 @@ final class ReplicaReader {
                 clientLoop.readMetrics().onDamaged();
             }
             if (!entries.isEmpty()) {
-                // Return the valid entries. If a corrupt entry follows them, the caller's next request starts at that
-                // entry.
+                // Return the valid entries. If a corrupt entry follows, the caller's next request starts there.
                 deliver(entries);
             } else if (damage != null) {
                 search.damaged(bookie);
@@ -419,7 +414,7 @@ final class ReplicaReader {
 
         private void onAllBookiesTried() {
             if (scope == Scope.ALL_BOOKIES) {
-                // This proves no loss. The read that started the search decides how to fail.
+                // A failed search does not prove a loss. The read that started it decides how to fail.
                 if (inFlight.remove(this)) {
                     result.accept(null, null);
                 }
@@ -433,14 +428,18 @@ final class ReplicaReader {
         }
 
         /**
-         * All copies of a confirmed entry are equal, unless a metadata restore has reused the ledger's id. A bookie
-         * serves no entries of a reused id that it has detected, and each entry of a stream names its stream and segment.
+         * Returns whether the entry may be read from bookies outside its ensemble. That is safe for a confirmed entry
+         * of a stream: all its copies are equal, unless a metadata restore has reused the ledger's id. In that case, a
+         * bookie that has detected the reuse serves no entries, and each entry names its stream and segment.
          */
         private boolean mayAskAllBookies() {
             return first <= tail.lastAddConfirmed() && tail.metadata().custom().containsKey(STREAM_KEY);
         }
 
-        /** Finds an entry that repairs have moved, or whose bookies have returned, without the metadata store. */
+        /**
+         * Searches all bookies repeatedly until {@code refresh} completes. During a metadata outage, this finds an
+         * entry that a repair has moved, or whose bookies have returned.
+         */
         private void searchUntilRefreshed(Promise<Void> refresh) {
             Promise<Void> prompt = Async.withTimeout(loop, METADATA_WAIT, "refreshing the metadata", refresh);
             Futures.whenDone(prompt, loop, (fresh, failure) -> {
@@ -506,7 +505,7 @@ final class ReplicaReader {
 
         private LedgerException notFoundFailure() {
             if (!search.certain() && denial != null) {
-                // The failure stays retriable, because a bookie reloads its rules.
+                // ReadFailed is retriable, which suits a denial because bookies reload their access rules.
                 return new LedgerException.ReadFailed(
                         "cannot read entry %s: %s".formatted(first, denial.getMessage()), denial);
             }

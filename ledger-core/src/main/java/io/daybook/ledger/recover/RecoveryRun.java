@@ -57,8 +57,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     private final Duration addTimeout;
     private final DecisionTrace trace;
     private final LedgerRecovery recovery;
-    // The force (journal sync) requests sent to Apache BookKeeper bookies, one per connection; see
-    // confirmAbsenceWithForce.
+    // The journal syncs requested from Apache BookKeeper bookies, one per connection; see confirmAbsenceWithForce.
     private final Map<BookieSession, Promise<Response.Force>> forceRequests = new LinkedHashMap<>();
     private final Set<BookieId> failedBookies = new TreeSet<>();
     private final Promise<Recovered> result;

@@ -7,7 +7,8 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer's entries in flight, in id order without gaps (I10), with the acknowledgements received for each.
+ * A writer's entries in flight, in id order without gaps (I10), with the acknowledgements received for each. A slot is
+ * a bookie's position in the ensemble. An entry is pending until it is confirmed, and tracked until it is evicted.
  *
  * <p>The window is a ring buffer of arrays, so it allocates no object per entry. After an entry is confirmed, its body
  * is released but its acks are still tracked, so that late acks count. The entry is evicted when its ring position is
@@ -109,7 +110,7 @@ public final class AppendWindow<T> {
      * Adds entry {@link #next()}, and takes ownership of {@code body}.
      *
      * @param failedSlots a bit mask of the slots that get no new entries. The ring does not grow for their adds in
-     *     flight, because no lag budget would limit it.
+     *     flight, because {@code client.bookie-budget} does not limit how far a failed slot falls behind.
      */
     void push(ByteBuf body, long cumulativeLength, T waiter, long failedSlots) {
         if (next - first > mask) {
@@ -151,7 +152,7 @@ public final class AppendWindow<T> {
         return slotMasks[((int) entryId & mask) * MASKS_PER_ENTRY + ACKS];
     }
 
-    /** Reads the ring positions of an entry, and returns a meaningless value; see {@link QuorumWriter#prefetch}. */
+    /** Loads an entry's state into the CPU cache. The result is meaningless; see {@link QuorumWriter#prefetch}. */
     long prefetch(long entryId) {
         int index = (int) entryId & mask;
         return lengths[index] + references.length;
@@ -259,8 +260,8 @@ public final class AppendWindow<T> {
     }
 
     /**
-     * Reports the confirmed entries that the slots in a bit mask have not acknowledged, and stops tracking those
-     * replicas.
+     * Reports to the listener the confirmed entries that the slots in a bit mask have not acknowledged. Marks those
+     * replicas as acknowledged, so that they are reported only once.
      */
     void settle(long slots) {
         for (long entry = firstTracked; entry < first; entry++) {
@@ -272,7 +273,7 @@ public final class AppendWindow<T> {
         }
     }
 
-    /** Settles as {@link #settle} does, but only the replicas whose add is no longer in flight. */
+    /** Reports missing replicas as {@link #settle} does, but skips those whose add is still in flight. */
     void settleRefused(long slots) {
         for (long entry = firstTracked; entry < first; entry++) {
             int index = ((int) entry & mask) * MASKS_PER_ENTRY;

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the writer's loop.
  */
 final class MetadataUpdater {
-    /** How long confirmations wait for an ensemble change. Waiting saves a repair of the replacement's copies (R46k). */
+    /**
+     * How long an ensemble change may hold up confirmations. The replacement bookie misses the entries that are
+     * confirmed without waiting, and they must be repaired later (R46k).
+     */
     private static final Duration CHANGE_WAIT = Duration.ofMillis(500);
 
     /**
@@ -32,7 +35,7 @@ final class MetadataUpdater {
      */
     private static final Duration OUTAGE_GRACE = Duration.ofSeconds(15);
 
-    /** How long the result of {@link #checkForOutage} is used. */
+    /** How long after one read {@link #checkForOutage} starts no other. */
     private static final Duration CHECK_VALIDITY = Duration.ofSeconds(1);
 
     private final LedgerId ledger;
@@ -46,14 +49,10 @@ final class MetadataUpdater {
     private boolean storeUnavailable;
     private boolean checking;
     private @Nullable Deadline nextCheck;
-    // When the last overdue or postponed write ended. A short outage need not suspend the session.
+    // When a write last ended that was slow or found the store down. This reveals outages that suspend no session.
     private OptionalLong delayedWriteEndNanos = OptionalLong.empty();
 
-    /**
-     * Creates the updater.
-     *
-     * @param event runs a step as an event of the writer
-     */
+    /** @param event runs a step as an event of the writer; see {@link QuorumWriter#event} */
     MetadataUpdater(NewLedger created, AppendProtocol<?> protocol, ClientLoop clientLoop, Consumer<Runnable> event) {
         this.ledger = created.id();
         this.connection = created.connection();
@@ -129,8 +128,9 @@ final class MetadataUpdater {
     }
 
     /**
-     * Returns true until a read has ended, and then retries the ensemble change. The session is suspended only some time after an outage has
-     * begun, and the read lasts that long (R46j).
+     * Probes the metadata store with a read, and returns true while that read is in flight. The writer must not give up
+     * on its bookies meanwhile: an outage suspends the session only after a delay, and the read lasts until then
+     * (R46j). When the read ends, the protocol retries its failed bookies.
      */
     boolean checkForOutage() {
         if (!checking && (nextCheck == null || nextCheck.expired(loop.clock()))) {

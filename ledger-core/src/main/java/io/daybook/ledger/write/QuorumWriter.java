@@ -85,7 +85,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private final LacAnnouncer announcer;
     private final HintRecorder hints;
     private final MissingCopyWatch missingCopies;
-    // Whether a member's data loss was reported before the current or next metadata write began.
+    // Whether a bookie's data loss was reported while no metadata write was in flight, so before the next fragment.
     private boolean lossPrecedesWrite;
     private final MetadataUpdater metadataUpdater;
     private final MemberWatch members;
@@ -225,10 +225,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         return promise;
     }
 
-    /**
-     * Returns why a payload cannot be appended regardless of the window, or null if it can. May be called from any
-     * thread.
-     */
+    /** Returns why a payload cannot be appended even if the window has space, or null if it can. Thread-safe. */
     @Nullable
     LedgerException refusal(ByteBuf payload, int bytes) {
         if (payload.refCnt() == 0) {
@@ -415,9 +412,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     /**
      * {@inheritDoc}
      *
-     * <p>A writer's state is spread over about twenty objects. With hundreds of writers on a loop, the entries that
-     * pass through the CPU's caches evict these objects between one response and the next. An ack needs few of
-     * them, unless it confirms the entry: the application then often appends the next one.
+     * <p>A writer's state is spread over about twenty objects. With hundreds of writers on a loop, these objects drop
+     * out of the CPU cache between two responses. Most acks need few of them, so the rest are loaded only for an ack
+     * that confirms the entry, after which the application often appends again.
      */
     @Override
     public long prefetch(long entry) {
@@ -584,8 +581,10 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     /**
-     * Bookies that respond to other requests may be waiting for the metadata store, and replacements might too. If so,
-     * their registrations soon expire. Otherwise they are faulty, and an append would have them replaced.
+     * Decides {@link #canAppend} when too few bookies have loaded the ledger's metadata in time. If they respond to
+     * other requests, they may be cut off from the metadata store, and replacements might be too. Their registrations
+     * would then soon expire, so the first {@code LOOKUP_WAITS_MAX} such checks give false. Otherwise the bookies are
+     * faulty, an append would replace them, and the result is whether enough bookies are writable.
      */
     private Promise<Boolean> canReplaceMembers() {
         return membersRespond()
@@ -668,14 +667,12 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         return protocol.idle() && !hasQueued();
     }
 
-    /** Checks the flag first, which saves two cache misses if only the loop appends. */
+    /** Returns whether other threads have queued appends. Testing shared() first can save two cache misses. */
     private boolean hasQueued() {
         return progress.shared() && !handOver.isEmpty();
     }
 
-    /**
-     * Calls the onWritable listener. Its failure is only logged, so that it cannot disrupt other writers on this loop.
-     */
+    /** Calls the onWritable listener. A failure is only logged, so that it cannot disrupt the loop's other writers. */
     private void notifyWritable() {
         Runnable listener = onWritable;
         if (listener != null) {
@@ -827,7 +824,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             // to the new bookies.
             lacBroadcast.send(protocol.lastAddConfirmed());
         }
-        // A bookie can lose entries of the new fragment if they are confirmed while it is being written.
+        // Forget the reported data losses only if they cannot affect the new fragment. Entries can be confirmed while
+        // the fragment's metadata is being written, so a loss during that write may include them.
         if (protocol.lastFragmentEmpty() || lossPrecedesWrite) {
             resetIncarnations();
         } else {
