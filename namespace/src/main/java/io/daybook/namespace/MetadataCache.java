@@ -19,8 +19,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The watched metadata with which a proxy serves the streams in use without requests to the metadata store, and the
- * events that keep other caches current. The rules are in docs/operate/proxy.md.
+ * A proxy's cache of stream metadata, kept current by watches, so that it can serve the streams in use without requests
+ * to the metadata store. It also reports changes to other caches. The rules are in docs/operate/proxy.md.
  *
  * <p>Thread safety: thread-safe.
  *
@@ -36,25 +36,21 @@ public interface MetadataCache {
     CompletableFuture<View> view(String name, long id);
 
     /**
-     * Finds a stream that has or recently had a name, for a request that checks the name again, as the claim of a proxy
-     * does. Fails with NotFound, Invalid or Unavailable.
+     * Resolves a name with a read that may be stale, so the stream may have lost the name. The caller must check the
+     * name again, as a proxy does when it claims a stream. Fails with NotFound, Invalid or Unavailable.
      */
     CompletableFuture<StreamId> recentId(String name);
 
-    /**
-     * Returns a handle whose readers, tail and description come from this cache. Does not check that the stream exists.
-     */
+    /** Returns a handle whose readers, tail and description come from this cache. The stream need not exist. */
     LogStream stream(String name, StreamId id);
 
     /** Describes a stream for a client that knows only its name. Also fails as {@link View#checkNameConfirmed} does. */
     CompletableFuture<StreamInfo> describeConfirmed(StreamId id);
 
-    /**
-     * Returns the offset after the last record that this process's open writer has acknowledged, or 0 if it has none.
-     */
+    /** Returns the offset after the last record acknowledged by this process's open writer, or 0 without a writer. */
     long acknowledgedTail(StreamId id);
 
-    /** Reads the owner of a stream, which may be stale. The result is empty if it has none, or has another name. */
+    /** Reads the owner of a stream, which may be stale. Empty if the stream has no owner or no longer has this name. */
     CompletableFuture<Optional<StreamOwner>> owner(String name, StreamId id);
 
     /**
@@ -69,8 +65,8 @@ public interface MetadataCache {
     CompletableFuture<Void> recoverIfOwnerless(StreamId stream);
 
     /**
-     * Lists all streams in order, for a scan with {@link #figures}. The list can have names that were just freed. The
-     * first call starts keeping the figures, until there has been no call for two hours.
+     * Lists the names of all streams in order, for a scan with {@link #figures}. The list can include names that were
+     * just freed. The first call starts caching the figures; that stops after two hours without a call.
      */
     CompletableFuture<List<String>> names();
 
@@ -89,10 +85,10 @@ public interface MetadataCache {
     /** Implemented by the stream handles of this cache. */
     interface Prefetching {
         /**
-         * Prefetches the metadata that a follower needs to catch up without the metadata store, until the result is
-         * run.
+         * Prefetches the metadata that a lagging reader needs to catch up without the metadata store. Running the
+         * returned action stops the prefetching.
          *
-         * @param offset returns the follower's current offset, on any thread
+         * @param offset returns the reader's current offset, on any thread
          */
         Runnable prefetchMetadata(LongSupplier offset);
     }
@@ -100,7 +96,7 @@ public interface MetadataCache {
     /**
      * What the metrics and the console show of a stream.
      *
-     * @param info has at most one segment, which stands for the size of all
+     * @param info has at most one segment, a placeholder whose size is the total of all segments
      * @hidden
      */
     record Figures(StreamInfo info, List<CursorInfo> cursors) {}
@@ -126,13 +122,12 @@ public interface MetadataCache {
     }
 
     /**
-     * Like {@link #surveyEpochs(List)}, and also asks for the bookies that have registered in a {@code missed} period.
+     * Like {@link #surveyEpochs(List)}, for a caller that may have missed the bookie registrations of the last
+     * {@code missed} period. The survey also asks which bookies have registered in that period.
      */
     CompletableFuture<StreamEpochs.Survey> surveyEpochs(List<StreamId> streams, Duration missed);
 
-    /**
-     * Completes when the listeners have received the changes before this call, except those that are never reported.
-     */
+    /** Completes when the listeners have received all earlier changes, subject to {@link #reportsAllChanges}. */
     CompletableFuture<Void> awaitEvents();
 
     /** Calls {@code listener} on the main loop until the namespace or the result is closed. */
@@ -154,8 +149,8 @@ public interface MetadataCache {
         CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options);
 
         /**
-         * Throws Unavailable if a restore may have taken the name from another stream, to which a client's offset then
-         * belongs.
+         * Throws Unavailable if this stream was restored from a backup, and its name may have passed to another stream
+         * after that backup. A client's offset could then belong to the other stream.
          */
         void checkNameConfirmed();
 

@@ -472,9 +472,9 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
-     * Checks whether there are enough bookies for a stream's next segment, which a new owner needs. The current owner
-     * can continue without the metadata store. Fails with Deleted, or with Unavailable unless
-     * the store responds promptly.
+     * Checks whether there are enough bookies to create a stream's next segment. A new owner needs a new segment,
+     * whereas the current owner can continue without the metadata store. Fails with Deleted, or with Unavailable unless
+     * the metadata store responds promptly.
      *
      * @hidden
      */
@@ -484,8 +484,8 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
-     * Sets whether this process is cut off from the bookies. While it is, all writers and all attempts to open one fail with
-     * Unavailable, and release their streams.
+     * Sets whether this process is cut off from the bookies. While it is, open writers fail with Unavailable and
+     * release their streams, and so do attempts to open a writer.
      *
      * @hidden
      */
@@ -519,7 +519,7 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
-     * Returns the budget of this client's readers, to which the appends of its writers are charged too.
+     * Returns this client's memory budget, which its readers and the appends of its writers share.
      *
      * @hidden
      */

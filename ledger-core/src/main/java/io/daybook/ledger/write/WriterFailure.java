@@ -42,7 +42,10 @@ public final class WriterFailure {
                         .formatted(ledger, lastEntry, confirmed)));
     }
 
-    /** A recovery has dropped acknowledged entries. It can have used an outdated ensemble if the metadata went back in time. */
+    /**
+     * A recovery closed the ledger before an entry that this writer had acknowledged. This can happen if the metadata
+     * was rolled back, so that the recovery used an outdated ensemble.
+     */
     static WriterFailure closedTooEarly(LedgerId ledger, long lastEntry, long confirmed) {
         return new WriterFailure(outcome -> new LedgerException.ProtocolBroken(
                 outcome,

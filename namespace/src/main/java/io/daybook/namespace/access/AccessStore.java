@@ -36,9 +36,7 @@ public final class AccessStore {
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
-    /**
-     * The rules are polled in addition to the watch, so that a lost notification cannot delay a revocation for long.
-     */
+    /** The rules are polled as well as watched, so that a lost notification cannot delay a revocation for long. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /** Revocations are dropped after this time, which is longer than any token is valid. */
@@ -56,7 +54,6 @@ public final class AccessStore {
         this.loop = loop;
     }
 
-    /** Reads the current rules. */
     public Promise<StreamRules> read() {
         return readNode().thenApply(StreamRules::of);
     }
@@ -99,10 +96,7 @@ public final class AccessStore {
         });
     }
 
-    /**
-     * Revokes tokens, and completes with the new rules. The revocation also ends requests that are already using the
-     * tokens.
-     */
+    /** Revokes tokens, which also ends the requests that are already using them. Completes with the new rules. */
     public Promise<StreamRules> revoke(Revoked revoked) {
         return change(accessRecord -> {
             List<Revoked> all = StreamRules.of(accessRecord.build()).revoked().stream()
@@ -185,8 +179,9 @@ public final class AccessStore {
     // ---- reading and writing the ZooKeeper node
 
     /**
-     * Reads the rules, or completes with null if the metadata is missing. A namespace without rules still has its
-     * binding. Its root is no evidence, because running processes create that node again.
+     * Reads the rules, or completes with null if the namespace's metadata is missing. A namespace without rules has no
+     * rules node either, so the {@linkplain NamespaceLayout#cluster cluster node} distinguishes the two cases. The
+     * namespace's root node cannot do that, because running processes recreate it after a loss.
      */
     private Promise<@Nullable StreamRules> readUnlessMissing() {
         return store.getLinearizable(path, loop)

@@ -28,7 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the copies that the streams of a namespace list with a store. Held streams are left to their restore.
+ * Checks that an archive contains the segment copies that the metadata of a namespace's streams lists. Skips the
+ * streams that are {@linkplain RestoreMutations#isHeld waiting for a restore}, because the restore handles them.
  *
  * <p>Thread safety: confined to the archive's loop.
  */
@@ -46,23 +47,22 @@ final class ListedCopies {
         this.loop = loop;
     }
 
-    /**
-     * Describes the evicted segments that have no complete copy in {@code archive}. Null stands for an empty archive.
-     */
+    /** Describes the evicted segments that have no complete copy in {@code archive}; null means an empty archive. */
     Promise<SortedSet<String>> unreadableIn(@Nullable Archive archive) {
         return compare(archive, null);
     }
 
     /**
-     * Makes the workers write again what they can, and describes the evicted segments that {@code archive} lacks. Fails
-     * if {@code location} is no longer that of the namespace.
+     * Removes the copies that {@code archive} lacks from the metadata, so that their segments are copied again. Evicted
+     * segments have no ledger to copy from, so the result describes them instead. Fails if {@code location} is no
+     * longer the namespace's archive location.
      */
     Promise<SortedSet<String>> adaptTo(Archive archive, ArchiveLocation location) {
         return compare(archive, location)
                 .thenCompose(unreadable -> checkStillAt(location).thenApply(done -> unreadable));
     }
 
-    /** Changes the streams unless {@code location} is null. */
+    /** Finds the evicted segments without a copy. With a {@code location}, also does the work of {@link #adaptTo}. */
     private Promise<SortedSet<String>> compare(@Nullable Archive archive, @Nullable ArchiveLocation location) {
         SortedSet<String> unreadable = new TreeSet<>();
         return forEachStream(stream -> fence(stream, location)
@@ -84,8 +84,8 @@ final class ListedCopies {
     }
 
     /**
-     * Records {@code location} in the stream, so that a worker at the previous one can no longer list a copy or evict a
-     * segment. Completes with the metadata to compare.
+     * Records {@code location} in the stream's metadata, so that a worker that still uses the previous location can no
+     * longer commit a copy or evict a segment. Completes with the metadata to compare.
      */
     private Promise<StreamMetadata> fence(StreamMetadata stream, @Nullable ArchiveLocation location) {
         if (location == null) {
@@ -110,7 +110,10 @@ final class ListedCopies {
         });
     }
 
-    /** A copy is absent only if the stream lists it both before and after the listing. */
+    /**
+     * Finds the segments whose copy {@code archive} lacks. The metadata is read again after the archive is listed, so
+     * that a copy that was removed from both in the meantime is not reported.
+     */
     private Promise<List<SegmentInfo>> absent(@Nullable Archive archive, StreamMetadata stream) {
         Set<String> unseen = new LinkedHashSet<>();
         stream.segments().stream()

@@ -57,8 +57,6 @@ final class CursorAcquisition {
     private boolean waitLogged;
 
     /**
-     * Prepares an acquisition, which does nothing until it is started.
-     *
      * @param holder the holder name to store, which must be unique to this acquisition. After a lost response, only
      *     this name distinguishes the acquisition's write from that of another consumer in the same process.
      * @param startOffset finds the offset of a new cursor; not called if the cursor exists
@@ -167,7 +165,6 @@ final class CursorAcquisition {
         return found == null ? 0 : found.value().getLeaseEpoch();
     }
 
-    /** Returns the content of a new cursor. */
     static CursorRecord firstRecord(long offset, boolean kept, Loop loop) {
         return CursorRecord.newBuilder()
                 .setKept(kept)
@@ -200,7 +197,8 @@ final class CursorAcquisition {
             return;
         }
         if (mode instanceof Resume) {
-            // The consumer may have resumed elsewhere, and has then just lost the cursor to this request.
+            // The caller has given up. Its consumer may have resumed through another proxy, and this late write has
+            // then taken the cursor from it. Delay the release, so that the consumer can resume again.
             cursor.releaseUnlessResumed();
         } else {
             cursor.close();

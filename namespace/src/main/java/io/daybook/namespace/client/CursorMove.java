@@ -96,7 +96,7 @@ final class CursorMove {
         });
     }
 
-    /** Ends the move if {@code write} was or may have been applied, because repeating it could undo a later change. */
+    /** Ends the move if the unconfirmed {@code write} may have been applied: a retry could undo a later change. */
     private void resolve(CursorRecord write, CursorNodes.@Nullable Stored found) {
         if (found == null || found.value().getLeaseEpoch() > write.getLeaseEpoch()) {
             throw new StreamException.Unavailable(
@@ -115,7 +115,10 @@ final class CursorMove {
                 .observe(found);
     }
 
-    /** The wall clock only chooses the timeout. Whether the holder is gone is decided by its lease. */
+    /**
+     * Throws CursorFenced once the move has waited too long for the holder. The wall clock only selects the timeout;
+     * {@link #leaseExpired} alone decides whether the holder is gone.
+     */
     private void checkHolderDeadline(CursorRecord held) {
         if (holderDeadline == null) {
             boolean live = loop.clock().millis() - held.getUpdatedMs() < STALE_AFTER.toMillis();

@@ -31,11 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The names and the {@link Figures} of all streams, which the metrics and the console of a proxy share. A stream is
- * read again after an event for it or its cursors. The tail of an open segment causes no event, so such a stream is
- * queried from its bookies. If there are many of those, the ones whose tail stands still are queried less and less
- * often. Reads from the metadata store are rate-limited, because a lost connection invalidates all streams at the same
- * time.
+ * Caches the names and the {@link Figures} of all streams for the metrics and the console of a proxy. A stream is read
+ * again after an event for it or its cursors. Appends cause no event, so the tail of a stream with an open segment is
+ * queried from its bookies. If many streams are open, the idle ones are queried less and less often. Reads from the
+ * metadata store are rate-limited, because a lost connection invalidates all streams at the same time.
  *
  * <p>Thread safety: confined to the main loop.
  */
@@ -72,7 +71,7 @@ final class FiguresIndex implements MetadataCache.Listener {
     private int open;
     private boolean warned;
 
-    /** One use of a name. An event for the name replaces the entry. */
+    /** The cached state of the stream that has a name. An event for the name replaces the entry. */
     private static final class Entry {
         @Nullable
         StreamId id;
@@ -80,7 +79,7 @@ final class FiguresIndex implements MetadataCache.Listener {
         @Nullable
         Figures figures;
 
-        // The read in flight, which the metrics and the console share. A change of the stream detaches it.
+        // The read in flight, which callers share. Cleared when the stream changes, so later callers read again.
         @Nullable
         Promise<Figures> reading;
 
@@ -116,8 +115,8 @@ final class FiguresIndex implements MetadataCache.Listener {
         if (epoch > 0 && epoch == listedEpoch) {
             return loop.completed(List.copyOf(byName.keySet()));
         }
-        // The watches may have become active only during the listing. Without an index, all streams would be read
-        // twice.
+        // Epoch 0 means that the watches were not active, so the listing was not cached. If they are active now, list
+        // again; otherwise this scan's figures are not cached, and the next scan reads all streams again.
         return list(epoch)
                 .thenCompose(names -> epoch == 0 && events.epochWithCursors() > 0
                         ? list(events.epochWithCursors())
@@ -184,6 +183,7 @@ final class FiguresIndex implements MetadataCache.Listener {
         return loop.completed(null);
     }
 
+    /** Returns whether to skip the tail query of an open stream. The pause grows with the time it has been idle. */
     private boolean isResting(Entry entry) {
         return open > OPEN_CACHED_MAX
                 && loop.clock().nanos() - entry.readNanos
@@ -218,7 +218,7 @@ final class FiguresIndex implements MetadataCache.Listener {
         });
     }
 
-    /** Also notes in {@code entry} whether the stream is open, and whether its tail has moved. */
+    /** Reduces a description to its figures, and notes in {@code entry} if the stream is open and its tail moved. */
     private Figures compact(StreamInfo info, List<CursorInfo> all, String name, Entry entry) {
         entry.readNanos = loop.clock().nanos();
         if (entry.figures == null || entry.figures.info().tail() != info.tail()) {

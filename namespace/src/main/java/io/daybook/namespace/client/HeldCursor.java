@@ -25,7 +25,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that this process holds.
+ * A cursor whose lease this process holds. It writes the consumer's commits to the cursor's node, and renews the lease.
  *
  * <p>At most one write is in flight. A commit starts a write immediately, or else shares the write that follows the one
  * in flight. Every write is conditional on the node's version and renews the lease; an idle holder writes a heartbeat
@@ -231,10 +231,7 @@ final class HeldCursor implements StreamCursor {
         }
     }
 
-    /**
-     * Fails a commit after the cursor was lost. A cursor that was deleted and then created again is reported as taken
-     * over.
-     */
+    /** Fails a commit after the cursor was lost. A cursor that was deleted and recreated is reported as taken over. */
     private void reject(StreamException reason, Promise<Void> result) {
         if (reason instanceof StreamException.Deleted) {
             nodes.read(stream, name, loop)

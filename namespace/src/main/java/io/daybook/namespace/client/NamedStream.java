@@ -127,7 +127,10 @@ record NamedStream(
                 StreamWriter::close);
     }
 
-    /** An attempt to resume is repeated as soon as it has failed with Unavailable, so that failure is delayed. */
+    /**
+     * Reopens a writer after an outage. {@code RecoveringWriter} retries immediately after Unavailable and would spin,
+     * so that failure is reported no sooner than {@link #RESUME_BACKOFF} after the call.
+     */
     private CompletableFuture<StreamWriter> resumeWriter(WriterOptions options, WriterClaim claim) {
         Promise<Void> backoff = Async.delay(loop(), RESUME_BACKOFF);
         return newWriter(options, claim)
@@ -360,9 +363,7 @@ record NamedStream(
                 });
     }
 
-    /**
-     * Warns if the cluster is too small for a new stream. That is no error, because more bookies may be about to start.
-     */
+    /** Warns if the cluster is too small for a new stream. This is not an error: more bookies may start soon. */
     Promise<Void> reportIfUnplaceable(StreamConfig config) {
         return ReplicationCheck.clusterSize(components.ledgers(), loop()).thenCompose(bookies -> {
             String problem = ReplicationCheck.problem(name, config.replication(), bookies);
@@ -374,7 +375,6 @@ record NamedStream(
         });
     }
 
-    /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
         CompletableFuture<StreamReader> opened = needsNamespace(start)
                 ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
@@ -383,7 +383,10 @@ record NamedStream(
         return opened.thenApply(lifecycle::trackReader);
     }
 
-    /** Opens a reader from a snapshot. A cursor may have moved beyond that, and therefore gets a new one. */
+    /**
+     * Opens a reader at a position in {@code snapshot}. A cursor or an exact txid is resolved against the current state
+     * of the stream instead; a cursor, for example, may have moved beyond the snapshot's tail.
+     */
     CompletableFuture<StreamReader> openReader(Snapshot snapshot, StartPosition start, ReaderOptions options) {
         return needsNamespace(start)
                 ? openReader(start, options)
@@ -393,13 +396,15 @@ record NamedStream(
                         StreamReader::close);
     }
 
+    /** Returns whether {@link #offsetOf} must resolve the position, because the stream's readers cannot. */
     private static boolean needsNamespace(StartPosition start) {
         return start.kind() == StartPosition.Kind.CURSOR || start.kind() == StartPosition.Kind.EXACT_TXID;
     }
 
     private Promise<StreamReader> openResolved(StartPosition start, ReaderOptions options) {
         if (cache != null) {
-            // A proxy checks the name once per request, and then reopens its readers at their offsets.
+            // Skip the check for a contested name. The proxy has made it at the start of the request, and comes here to
+            // reopen the request's readers at their offsets.
             return cache.openReader(id, start, options);
         }
         return ContestedName.needsConfirmation(start) && !SystemStreams.isSystemName(name)
@@ -473,8 +478,8 @@ record NamedStream(
     /** @param allowsTruncated whether an exact txid may be before the head */
     private CompletableFuture<Long> offsetOf(StartPosition position, boolean allowsTruncated) {
         if (position.kind() == StartPosition.Kind.EXACT_TXID) {
-            // The tail can only grow and the head can only advance, so one is checked before the search, and the other
-            // after it.
+            // Check the txid against the tail before the search, and against the head after it. Head and tail only
+            // advance, so both checks then also hold at the time of the search.
             long txid = position.value();
             return txidQuery()
                     .requireExact(txid, true)
@@ -505,7 +510,7 @@ record NamedStream(
                 () -> components.cursors().read(id, cursor, caller));
     }
 
-    /** Fails with Unavailable if a restore may have given this stream the name of the one that the caller means. */
+    /** Fails with Unavailable if this stream was restored from a backup and may have a {@link ContestedName}. */
     private Promise<Void> checkNameConfirmed() {
         return directory().metadata(id).thenAccept(latest -> StreamAccess.check(latest, Operation.USE_BY_NAME));
     }

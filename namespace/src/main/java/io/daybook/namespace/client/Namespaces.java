@@ -117,7 +117,7 @@ public final class Namespaces {
         return Cluster.open(metadataUri, client, opened -> openOwning(metadataUri, config, opened));
     }
 
-    /** Opens a namespace that closes its cluster. */
+    /** Opens a namespace that owns the cluster connection, and closes that connection when it is closed. */
     private static Promise<Namespace> openOwning(
             MetadataUri metadataUri, NamespaceConfig config, Promise<Cluster> opened) {
         Loop loop = opened.loop();
@@ -237,7 +237,7 @@ public final class Namespaces {
     }
 
     /**
-     * Opens a namespace on components that the caller provides, and closes after the namespace.
+     * Opens a namespace on components that the caller provides. The caller closes them after the namespace.
      *
      * @param config the namespace, and the settings of its writers and readers
      * @param store a {@link SameClusterStore}; with any other store the namespace is not bound to its cluster, so the

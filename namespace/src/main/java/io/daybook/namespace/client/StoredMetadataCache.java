@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: thread-safe.
  */
 final class StoredMetadataCache implements MetadataCache, AutoCloseable {
-    /** The cached streams without a reader take at most this fraction of the heap. */
+    /** The cached streams that have no reader use at most the maximum heap size divided by this number. */
     private static final int HEAP_DIVISOR = 16;
 
     private final Namespace namespace;

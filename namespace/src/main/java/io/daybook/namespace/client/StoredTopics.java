@@ -81,7 +81,7 @@ record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle
                         warnIfUnplaceable(name, config.stream().replication()).thenApply(done -> created)));
     }
 
-    /** This is no error, because more bookies may be about to start. The usual replication saves the extra request. */
+    /** Only warns, because more bookies may start soon. Skips the default replication, to save a request. */
     private Promise<Void> warnIfUnplaceable(String name, Replication replication) {
         if (replication.equals(StreamConfig.DEFAULT.replication())) {
             return components.loop().completed(null);

@@ -49,15 +49,15 @@ final class TxidQuery {
     }
 
     /**
-     * Fails with OffsetBeyondTail if a later record could have a smaller txid than {@code txid}, and with
-     * OffsetTruncated if a truncated record may have had that txid or a larger one.
+     * Fails with OffsetBeyondTail if a future record could have a smaller txid than {@code txid}. Unless
+     * {@code allowsTruncated}, fails with OffsetTruncated if a truncated record may have had that txid or a larger one.
      */
     Promise<Void> requireExact(long txid, boolean allowsTruncated) {
         return ends(tail -> firstOrBound(tail, txid)).thenAccept(ends -> {
             StreamMetadata metadata = ends.tail().metadata();
             long last = ends.txids().last().orElse(0);
             if (txid - 1 > last) {
-                // A restore may still add the txid, or find that the caller means another stream.
+                // Fail with Unavailable instead if a restore may still add the txid, or find the name contested.
                 StreamAccess.check(metadata, Operation.USE_BY_NAME);
                 throw new StreamException.OffsetBeyondTail(
                         ends.tail().offset(),
@@ -81,7 +81,7 @@ final class TxidQuery {
                         .thenApply(first -> new Ends(tail, new TxidRange(first, tail.lastTxid()))));
     }
 
-    /** Waits until the bookies have confirmed what a writer of this process has acknowledged so far. */
+    /** Queries the tail from the bookies, and retries until it includes what this process has read or written. */
     private Promise<Tail> tailWithTxid() {
         Deadline deadline = Deadline.after(loop.clock(), TIMEOUT);
         long seen = readers.seenTail(stream);
@@ -99,8 +99,8 @@ final class TxidQuery {
     }
 
     /**
-     * Returns the first txid, or an upper bound of it that is below {@code txid}, so that a reader of newer records
-     * does not need the archive.
+     * Returns the first txid. If the oldest segment is only in the archive and ends before {@code txid}, returns that
+     * segment's last txid instead, so that a reader of newer records does not need the archive.
      */
     private Promise<OptionalLong> firstOrBound(Tail tail, long txid) {
         SegmentInfo oldest =

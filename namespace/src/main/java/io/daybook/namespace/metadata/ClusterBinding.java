@@ -76,7 +76,7 @@ public final class ClusterBinding {
         this.loop = loop;
     }
 
-    /** Returns the id to which namespaces are bound. Clusters of very old BookKeeper releases have no instance id. */
+    /** Returns the cluster id that a binding stores. Very old BookKeeper clusters have no instance id, only a root. */
     public static String idOf(ClusterLayout cluster) {
         return Objects.requireNonNullElse(
                 cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
@@ -86,19 +86,15 @@ public final class ClusterBinding {
         return separateRoots(streamRoot) + "/" + clusterId;
     }
 
-    /** Returns the parent of the roots of clusters whose namespace names are taken. It is not a namespace. */
+    /**
+     * Returns the node below which a cluster keeps a namespace whose usual path is bound to another cluster. The node
+     * itself is not a namespace.
+     */
     public static String separateRoots(String streamRoot) {
         return streamRoot + "/.clusters";
     }
 
-    /**
-     * Lists the namespaces that are not bound to another cluster, ordered by name. Binds nothing.
-     *
-     * @param store the metadata store
-     * @param cluster the cluster whose namespaces are listed
-     * @param streamRoot the path below which the namespaces are stored
-     * @param loop the loop on which the promise completes
-     */
+    /** Lists the namespaces below {@code streamRoot} that are not bound to another cluster, by name. Binds nothing. */
     public static Promise<List<NamespaceLayout>> namespaces(
             MetaStore store, ClusterLayout cluster, String streamRoot, Loop loop) {
         String id = idOf(cluster);
@@ -210,7 +206,10 @@ public final class ClusterBinding {
         return bind(layout, BIND_ATTEMPTS);
     }
 
-    /** An attempt fails without a binding if another process has just created the policy. */
+    /**
+     * For an empty namespace, the transaction also creates the {@code config} node. If another process has just created
+     * that node, the attempt fails with NODE_EXISTS although there is no binding, and is retried.
+     */
     private Promise<Boolean> bind(NamespaceLayout layout, int attemptsLeft) {
         return store.ensure(layout.root(), loop)
                 .thenCompose(created -> store.childrenOrEmpty(layout.root(), loop))

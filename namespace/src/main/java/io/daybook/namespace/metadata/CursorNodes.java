@@ -33,10 +33,9 @@ public final class CursorNodes {
      */
     public record Version(int node, int parent) {}
 
-    /** The content and the version of a cursor's node. */
     public record Stored(CursorRecord value, Version version) {}
 
-    /** Returns the {@link MetaStore#generation}. A {@link Version} is valid only in the generation in which it was obtained. */
+    /** Returns the {@link MetaStore#generation}. A {@link Version} from an earlier generation is invalid. */
     public long generation() {
         return store.generation();
     }
@@ -119,9 +118,7 @@ public final class CursorNodes {
                 .thenApply(done -> found);
     }
 
-    /**
-     * Returns the lowest offset of the cursors that retention waits for, or {@link Long#MAX_VALUE} if there are none.
-     */
+    /** Returns the lowest offset of the cursors that retention waits for, or {@link Long#MAX_VALUE} without any. */
     public Promise<Long> firstUnread(StreamId stream, Loop loop) {
         return list(stream, loop)
                 .thenApply(cursors -> cursors.values().stream()

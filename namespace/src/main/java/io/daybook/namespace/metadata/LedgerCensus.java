@@ -44,10 +44,7 @@ final class LedgerCensus {
         this.loop = loop;
     }
 
-    /**
-     * Examines all streams. If {@code untilFirstHeld} is true, stops at the first stream that has a ledger in this
-     * cluster.
-     */
+    /** Examines all streams, or if {@code untilFirstHeld}, stops at the first that has a ledger in this cluster. */
     static Promise<Result> take(
             MetaStore store, NamespaceLayout layout, LedgerClient ledgers, boolean untilFirstHeld, Loop loop) {
         LedgerCensus census = new LedgerCensus(store, layout, ledgers, loop);

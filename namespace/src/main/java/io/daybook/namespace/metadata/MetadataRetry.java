@@ -32,7 +32,7 @@ public final class MetadataRetry {
         return run(loop, action, Outcome.NOT_APPLIED, attempt);
     }
 
-    /** Retries as {@link #read} does, but reports an unknown outcome with Unavailable. */
+    /** Retries a write as {@link #read} does. Its Unavailable has the outcome UNKNOWN instead of NOT_APPLIED. */
     public static <T extends @Nullable Object> Promise<T> change(
             Loop loop, String action, Supplier<? extends CompletionStage<T>> attempt) {
         return run(loop, action, Outcome.UNKNOWN, attempt);

@@ -28,8 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream features that a namespace permits, and the processes that lack them. Thread-safe; promises complete on the
- * loop.
+ * Reads and changes which stream features a namespace permits and where its archive is, and finds the running processes
+ * that do not support a feature. Thread-safe; promises complete on the loop.
  */
 public final class NamespaceFeatures {
     private static final int PARALLELISM = 16;
@@ -52,7 +52,7 @@ public final class NamespaceFeatures {
      */
     public record Lacking(List<String> servers, List<String> clients) {}
 
-    /** A new namespace has no earlier release to protect, so it permits all features. */
+    /** Returns a policy that permits all features, because no earlier release has used a new namespace. */
     static byte[] policyOfNewNamespace() {
         return NamespacePolicy.newBuilder()
                 .setFormat(1)
@@ -71,16 +71,13 @@ public final class NamespaceFeatures {
         return store.get(layout.config(), loop).thenApply(node -> policy(node));
     }
 
-    /** Reads the current location of the archive, which is the default instance if there is none. */
+    /** Reads the current location of the archive. Without an archive, the result is the empty default message. */
     public Promise<ArchiveLocation> archiveLocation() {
         return store.getLinearizable(layout.config(), loop)
                 .thenApply(node -> policy(node).getArchive());
     }
 
-    /**
-     * Changes the location of the archive, unless it is no longer {@code expected}. Completes with the resulting
-     * location.
-     */
+    /** Sets the archive's location if it still is {@code expected}. Completes with the resulting location. */
     public Promise<ArchiveLocation> setArchiveLocation(ArchiveLocation expected, ArchiveLocation next) {
         return new ConditionalWrites(store)
                 .update(
@@ -152,9 +149,9 @@ public final class NamespaceFeatures {
     }
 
     /**
-     * Returns whether a stream may start to use a feature. The features of an owner without a session are unknown, so
-     * the result depends on whether it has an open segment. If it has none, it has no appends in flight, and the
-     * janitor never removes it.
+     * Returns whether the stream's owner, if any, supports a feature that the stream is about to use. An owner without
+     * a session has unknown features, and blocks the feature only while it has an open segment. Otherwise it has no
+     * appends in flight, and would block the feature forever, because the janitor never removes such an owner.
      */
     public Promise<Boolean> ownerPermits(StreamFeature feature, StreamMetadata stream) {
         StreamOwner owner = stream.owner();

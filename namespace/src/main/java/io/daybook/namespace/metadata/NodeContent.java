@@ -11,9 +11,9 @@ public final class NodeContent {
     private NodeContent() {}
 
     /**
-     * Parses a node. A missing node has the default message.
+     * Parses a node. A missing node yields the default message. Throws Corrupt if the node is malformed.
      *
-     * @param subject names the content in the message of Corrupt, which is thrown if the node is malformed
+     * @param subject describes the content in the error message
      */
     public static <T> T parse(Parser<T> parser, MetaStore.@Nullable Node node, String subject) {
         try {

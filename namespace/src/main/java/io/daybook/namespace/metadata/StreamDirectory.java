@@ -61,7 +61,7 @@ public final class StreamDirectory {
     private final SharedRequests<StreamName, @Nullable StreamId> lookups;
     private final SharedRequests<StreamName, MetaStore.@Nullable Node> staleLookups;
 
-    /** Creates the directory of a namespace without writers. */
+    /** Creates a directory that cannot fence writers, for a namespace that has none. */
     public StreamDirectory(MetaStore store, NamespaceLayout layout, StreamNodes streams, Entropy entropy, Loop loop) {
         this(store, layout, streams, null, entropy, loop);
     }
@@ -95,7 +95,7 @@ public final class StreamDirectory {
         return lookups.next(name);
     }
 
-    /** Resolves a name without a quorum, so the stream may have lost it. A null result is linearizable. */
+    /** Resolves a name with a read that may be stale, so the stream may have lost it. A null result is never stale. */
     public Promise<@Nullable StreamId> findStale(StreamName name) {
         return staleLookups
                 .next(name)
@@ -108,7 +108,6 @@ public final class StreamDirectory {
                 loop, "read the metadata of stream " + id, () -> readLive(id).thenApply(Versioned::value));
     }
 
-    /** Returns the default configuration of new streams. */
     public Promise<StreamConfig> defaults() {
         return MetadataRetry.read(
                         loop, "read the default configuration", () -> store.getLinearizable(layout.config(), loop))
@@ -118,7 +117,6 @@ public final class StreamDirectory {
                         : StreamConfig.DEFAULT);
     }
 
-    /** Sets the default configuration of new streams. */
     public Promise<Void> setDefaults(StreamConfig next) {
         if (next.compaction().enabled()) {
             throw new StreamException.Invalid(
@@ -177,9 +175,7 @@ public final class StreamDirectory {
                 });
     }
 
-    /**
-     * Throws Invalid if the stream is a partition of a larger topic, whose partitions are named and deleted together.
-     */
+    /** Throws Invalid if the stream's topic has several partitions, which are named and deleted together. */
     private static void checkStandalone(String verb, StreamMetadata stream) {
         if (TopicMetadata.hasSiblings(stream)) {
             throw new StreamException.Invalid(
@@ -252,7 +248,7 @@ public final class StreamDirectory {
                         .thenRun(() -> {});
     }
 
-    /** A rename that is bound to fail must not disturb the stream's writer. */
+    /** Rejects a rename that cannot succeed, before {@link NameRelease#prepare} fences the stream's writer. */
     private Promise<Void> checkRename(NameGuard guard, StreamName next, StreamId id) {
         guard.checkVersion();
         return store.get(layout.name(next), loop).thenAccept(node -> {
@@ -306,7 +302,10 @@ public final class StreamDirectory {
         });
     }
 
-    /** Earlier releases have suspended the protection of unread records together with a topic's retention. */
+    /**
+     * Throws Invalid if turning compaction on could remove unread records that the topic was set to keep. Earlier
+     * releases stored that setting only in the retention that is suspended while the cleanup policy is {@code compact}.
+     */
     private static void checkSuspendedUnread(StreamMetadata stream, StreamConfig next) {
         if (next.compaction().enabled()
                 && !stream.config().compaction().enabled()
@@ -320,8 +319,8 @@ public final class StreamDirectory {
     }
 
     /**
-     * Kafka clients see a topic's stored configs while a partition has no settings, so it must not start with less
-     * protection.
+     * Throws Invalid if a partition's first compaction settings have a shorter minimum lag or tombstone retention than
+     * the topic's Kafka configs. Until now, Kafka clients were shown those configs as the partition's settings.
      */
     private Promise<Void> checkTopicLags(StreamMetadata stream, CompactionPolicy next) {
         if (next.equals(CompactionPolicy.OFF) || !stream.config().compaction().equals(CompactionPolicy.OFF)) {
@@ -372,7 +371,7 @@ public final class StreamDirectory {
         return MissingStream.of(name.value());
     }
 
-    /** Returns the failure of a request with an id whose name now refers to another stream. */
+    /** Returns the failure of a request that carries a name and an id, if another stream now has that name. */
     public static StreamException replaced(String name) {
         return new StreamException.Deleted(
                 Outcome.NOT_APPLIED,

@@ -48,8 +48,8 @@ public final class StreamNodes implements StreamMetadataStore {
     private static final int NO_VERSION = -1;
 
     /**
-     * What each restore adds to the versions that this class returns. The versions of nodes start at 0 again, and a
-     * change that was derived from the lost metadata must not match them.
+     * Each restore from a backup adds this number to the versions that this class returns. A restore resets the
+     * versions of nodes to 0, and a compare-and-set that was prepared before the restore must not match them.
      */
     private static final int VERSIONS_PER_GENERATION = 1 << 20;
 
@@ -73,7 +73,7 @@ public final class StreamNodes implements StreamMetadataStore {
             .<PageKey, SegmentPage>weigher((key, page) -> OBJECT_BYTES * (1 + page.getSegmentsCount()))
             .build();
 
-    /** The last request of {@link #awaitEvents} on each loop. */
+    /** The latest read that {@link #awaitEvents} has sent on each loop. Calls share it while it is recent enough. */
     private final Map<Loop, Barrier> barriers = new ConcurrentHashMap<>();
 
     private record Barrier(long startNanos, Promise<Long> result) {}
@@ -82,7 +82,7 @@ public final class StreamNodes implements StreamMetadataStore {
         this(store, layout, SEGMENTS_MAX);
     }
 
-    /** Creates a store that uses {@code segmentsMax} instead of {@link #SEGMENTS_MAX}. */
+    /** Creates a store with another limit than {@link #SEGMENTS_MAX}. */
     public StreamNodes(MetaStore store, NamespaceLayout layout, int segmentsMax) {
         this(store, layout, segmentsMax, null);
     }
@@ -94,10 +94,7 @@ public final class StreamNodes implements StreamMetadataStore {
         this.segmentsMax = segmentsMax;
     }
 
-    /**
-     * Returns a store that also reaches the namespace's {@link #archive}, which runs on {@code loop}. The caller closes
-     * that archive.
-     */
+    /** Returns a copy of this store with an {@link #archive}, which runs on {@code loop}. The caller closes it. */
     @Internal
     public StreamNodes withArchive(ArchiveConfig config, Metrics metrics, Loop loop) {
         return new StreamNodes(
@@ -146,6 +143,7 @@ public final class StreamNodes implements StreamMetadataStore {
     /** Writes the metadata if it has {@code expectedVersion}, and applies {@code others} in the same transaction. */
     public Promise<Versioned<StreamMetadata>> replace(
             StreamMetadata next, int expectedVersion, List<Op> others, Loop loop) {
+        // With an ack quorum of 1, a single bookie may be the only one that can detect a rollback of the metadata.
         return next.config().replication().ackQuorum() == 1 && store instanceof SameClusterStore bound
                 ? bound.afterEveryBookie(() -> write(next, expectedVersion, others, loop), loop)
                 : write(next, expectedVersion, others, loop);
@@ -184,6 +182,7 @@ public final class StreamNodes implements StreamMetadataStore {
 
     private int nodeVersion(int version) {
         int sinceRestore = version - versionBase();
+        // A version from before the last restore becomes one that no node has, so the compare-and-set fails.
         return sinceRestore < 0 ? Integer.MAX_VALUE : sinceRestore;
     }
 
@@ -194,7 +193,6 @@ public final class StreamNodes implements StreamMetadataStore {
                 new Op.Create(layout.stream(stream.id()), StreamMetadataFormat.encode(stream), Mode.PERSISTENT));
     }
 
-    /** Returns the operation that creates a name of a stream. */
     Op createNameOp(StreamName name, StreamId id) {
         byte[] data = NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
         return new Op.Create(layout.name(name), data, Mode.PERSISTENT);

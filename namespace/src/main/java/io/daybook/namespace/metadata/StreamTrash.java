@@ -19,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves streams to the trash, from which the janitor purges them. The directory of the trash must exist.
+ * Moves streams to the trash, from which the janitor purges them. The caller must create the trash's parent node first.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -40,7 +40,7 @@ public final class StreamTrash {
         this.loop = loop;
     }
 
-    /** Returns the state that the attempts of one command share. */
+    /** Returns a new {@link NameRelease}, which all attempts of one rename or deletion must share. */
     NameRelease newRelease() {
         return new NameRelease(streams, ledgers, loop);
     }

@@ -109,7 +109,10 @@ public final class SystemDirectory {
                 .thenApply(node -> StreamDirectory.parseNameNode(node, name));
     }
 
-    /** The bookies may have a stream of this name that is newer than a backup, and an empty one would hide it. */
+    /**
+     * Refuses the creation during a restore. The bookies may hold a system stream of this name that was created after
+     * the backup, and a new, empty stream would hide it.
+     */
     private Promise<StreamId> createUnlessRestoring(String name, StreamConfig config) {
         return new RestoreGuard(store)
                 .isReconciling(loop)

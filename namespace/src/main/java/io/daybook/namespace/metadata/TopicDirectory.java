@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
 public final class TopicDirectory {
     private static final int PARALLELISM = 16;
 
-    /** The size from which a change of the configuration is split. ZooKeeper rejects a request of 1 MiB. */
+    /** A configuration change above this size is split into transactions. ZooKeeper rejects a request of 1 MiB. */
     private static final int TRANSACTION_BYTES_MAX = 768 << 10;
 
     private final MetaStore store;
@@ -58,7 +58,7 @@ public final class TopicDirectory {
     private final Entropy entropy;
     private final Loop loop;
 
-    /** Creates the directory of a namespace without writers. */
+    /** Creates a directory that cannot fence writers, for a namespace that has none. */
     public TopicDirectory(
             MetaStore store,
             NamespaceLayout layout,
@@ -131,8 +131,8 @@ public final class TopicDirectory {
     }
 
     /**
-     * Turns compaction on or off if the cleanup policy gains or loses {@code compact}. A topic that had this policy
-     * before the namespace permitted compaction therefore keeps its records, whichever configs are set again.
+     * Turns compaction on or off only if the cleanup policy gains or loses {@code compact}. A topic that was already
+     * {@code compact} before the namespace permitted compaction thus keeps its records when its configs are set again.
      */
     private static TopicConfig followCleanup(
             TopicConfig.Cleanup before, CompactionPolicy stored, TopicConfig next, Permitted permitted) {
@@ -141,7 +141,8 @@ public final class TopicDirectory {
                     ? next
                     : next.withCompacted(next.cleanup().compacts());
         }
-        // An earlier release may still change the declared configs, and would not update a copy of them.
+        // Store no compaction settings that only mirror the declared Kafka configs. An earlier release may still change
+        // those configs, and would leave the settings outdated.
         return stored.equals(CompactionPolicy.OFF) ? next.withCompaction(stored) : next;
     }
 
@@ -187,7 +188,10 @@ public final class TopicDirectory {
                 }));
     }
 
-    /** Until a restore has deleted the offsets of the partitions that it lost, groups would apply them to new ones. */
+    /**
+     * Refuses new partitions during a restore. Until the restore has deleted the committed offsets of the partitions
+     * that it lost, consumer groups would apply those offsets to new partitions with the same indexes.
+     */
     private Promise<Void> checkNotRestoring(String name) {
         return new RestoreGuard(store).isReconciling(loop).thenAccept(reconciling -> {
             if (reconciling) {
@@ -286,8 +290,8 @@ public final class TopicDirectory {
     }
 
     /**
-     * Gives all partitions the feature if the topic has it, or if {@code change} asks for it, or sets a new compression
-     * type that needs it.
+     * Extends {@code change} to set {@link StreamFeature#KAFKA_BATCHES} on every partition if partition 0 has that
+     * feature, or if {@code change} requests it or sets a new compression type other than {@code uncompressed}.
      */
     private static UnaryOperator<TopicConfig> addingKafkaBatches(
             StreamMetadata first, UnaryOperator<TopicConfig> change) {
@@ -301,8 +305,8 @@ public final class TopicDirectory {
     }
 
     /**
-     * Returns the transactions that apply a change. The first one fails if the topic has grown since it was read, and
-     * partitions that are added later copy the changed partition 0.
+     * Returns the transactions that apply a change to all partitions. No partition is missed: the first transaction
+     * fails if the topic has grown since it was read, and partitions added after it copy the changed partition 0.
      */
     private Promise<List<List<Op>>> configurations(
             List<Versioned<StreamMetadata>> partitions, UnaryOperator<TopicConfig> change, Permitted permitted) {

@@ -115,7 +115,6 @@ public final class TopicLookups {
                 .thenApply(all -> info(all.stream().map(Versioned::value).toList()));
     }
 
-    /** Returns the description of the topic with these partitions. */
     static TopicInfo info(List<StreamMetadata> partitions) {
         StreamMetadata first = partitions.get(0);
         // Partitions rarely differ, so they share their configurations to save memory.

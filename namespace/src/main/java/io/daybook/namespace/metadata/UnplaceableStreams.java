@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The streams whose replication needs more bookies than the cluster has. A client lists a stream here when it creates or
- * fails to write one, so that health checks need not read all streams. An entry is only a hint, and is checked when it is
- * read.
+ * Records the streams whose replication needs more bookies than the cluster has, so that health checks need not read
+ * all streams. A client adds such a stream when it creates it or fails to write to it. An entry is only a hint, and is
+ * checked when it is read.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop.
  */
@@ -31,14 +31,12 @@ public final class UnplaceableStreams {
         this.layout = layout;
     }
 
-    /** Lists a stream. A failure is only logged, because the next failed append lists the stream again. */
+    /** Records a stream. A failure is only logged, because the next failed append records the stream again. */
     public Promise<Void> add(StreamId stream, Loop loop) {
         return ignoringFailure(store.ensure(layout.unplaceable() + "/" + stream, loop), stream.toString());
     }
 
-    /**
-     * Returns some of the streams for which a cluster of this size is still too small, and removes the entries of others.
-     */
+    /** Checks up to {@link #CHECKED_MAX} entries. Returns the streams that are still unplaceable; removes the rest. */
     public Promise<List<StreamMetadata>> read(int bookies, Loop loop) {
         return store.childrenOrEmpty(layout.unplaceable(), loop)
                 .thenCompose(ids -> Async.map(

@@ -50,7 +50,8 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
     // The selected processes whose registration has ended and not returned. Any thread may read it.
     private final Cache<String, Boolean> ended =
             Caches.builder().maximumSize(ENDED_MAX).build();
-    // A process may have returned while this one was disconnected, so a new connection needs a refresh.
+    // The connection id at the last refresh. After a reconnection, 'ended' is not trusted until the next refresh,
+    // because a process may have registered again in the meantime.
     private volatile long refreshedConnection = -1;
     private @Nullable List<Registration> reported;
     private boolean waitsForMissing;
@@ -84,9 +85,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
         refreshes.start(Duration.ZERO);
     }
 
-    /**
-     * Returns whether a process is known to have ended. The thousands of streams of a failed proxy share that result.
-     */
+    /** Returns whether a process is known to have ended. This saves a read for each stream of a failed proxy. */
     boolean hasEnded(String id) {
         return !refreshes.isClosed() && refreshedConnection == store.connectionId() && ended.getIfPresent(id) != null;
     }
@@ -131,7 +130,7 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
                 });
     }
 
-    /** Adds the missing processes that may be about to register in a new session. */
+    /** Keeps reporting missing processes briefly after a session expiry, because theirs may have expired too. */
     private List<Registration> withReturning(List<Registration> found) {
         renewal.onResponse();
         if (reported == null || renewal.remaining().isZero()) {

@@ -46,10 +46,10 @@ public final class Instances implements Ownership, ProcessRegistry {
     private static final Duration PUBLISH_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_PARALLELISM = 32;
 
-    /** How long this process challenges no other one after it has reconnected. */
+    /** How long after a reconnection this process challenges no other process, which may still be reconnecting. */
     private static final Duration RECONNECTION_TIME = Duration.ofSeconds(2);
 
-    /** How long a proxy with a new session waits for missing processes, because an outage may have ended all sessions. */
+    /** How long a proxy with a new session treats missing processes as live: an outage may have ended all sessions. */
     private static final Duration RENEWAL_TIME = Duration.ofSeconds(5);
 
     private static final Duration RENEWAL_POLL_INTERVAL = Duration.ofMillis(250);
@@ -67,7 +67,7 @@ public final class Instances implements Ownership, ProcessRegistry {
     private final OwnRegistration own;
     private final Challenger challenger;
 
-    // Starts only in a process with a subscription, which notices a new session promptly.
+    // The wait of RENEWAL_TIME. It starts only if there is a subscription, whose reads notice a new session promptly.
     private final SettlingTime renewal;
     private final List<InstanceSubscription> subscriptions = new CopyOnWriteArrayList<>();
 
@@ -191,13 +191,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                         .toList());
     }
 
-    /**
-     * Reads the registrations of all processes of a namespace, without registering.
-     *
-     * @param store the metadata store
-     * @param layout the paths of the namespace
-     * @param loop the loop on which the promise completes
-     */
+    /** Reads the registrations of all processes of a namespace, without registering this process. */
     public static Promise<List<Registered>> registered(MetaStore store, NamespaceLayout layout, Loop loop) {
         return nodes(store, layout, loop)
                 .thenApply(nodes -> nodes.stream()
@@ -290,7 +284,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                 () -> challenger.challenge(layout.instance(id), silent, stillSuspected));
     }
 
-    /** Deletes this process's node. Also succeeds if the deletion fails, because the node then expires with the session. */
+    /** Deletes this process's node. Ignores a failure, because the node then expires with the session. */
     public Promise<Void> close() {
         return Async.on(loop, own::close);
     }

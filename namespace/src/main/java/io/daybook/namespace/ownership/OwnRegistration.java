@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ephemeral node of this process. It is created again after a session expiry. The node of an evictable process is also watched,
- * to respond to a {@link Challenger} and to return after an eviction.
+ * Maintains the ephemeral node that registers this process, and creates it again after a session expiry. A process that
+ * allows eviction also watches its node, to respond to a {@link Challenger} and to register again if evicted.
  *
  * <p>Thread safety: confined to the loop.
  */
@@ -41,7 +41,7 @@ final class OwnRegistration {
     /** How long the response timeout stays raised after an eviction. */
     private static final Duration PROBATION = Duration.ofMinutes(10);
 
-    /** The watch reports challenges and evictions. The interval only ends a probation. */
+    /** The watch reports challenges and evictions. The periodic check is needed only to end the {@link #PROBATION}. */
     private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(10);
@@ -88,7 +88,7 @@ final class OwnRegistration {
         }
     }
 
-    /** Changes the content of the node. A missing node is being created again, so the write waits. */
+    /** Changes the content of the node. If the node is missing, retries until it has been created again. */
     Promise<Void> update(Consumer<InstanceRecord.Builder> change, Duration timeout) {
         change.accept(record);
         return retrying("this process could not update its registration", timeout, this::write);
@@ -134,6 +134,7 @@ final class OwnRegistration {
                 // Writing the node's own content is the response to a challenge.
                 return Arrays.equals(node.data(), encode()) ? loop.completed(null) : write();
             }
+            // A node that disappears while its session is alive was deleted by another proxy: this is an eviction.
             if (registeredBefore == store.sessionId() && !closed) {
                 startProbation();
                 onReturn.run();
@@ -142,7 +143,10 @@ final class OwnRegistration {
         });
     }
 
-    /** A plain read is enough to find a challenge, so the response needs one transaction less than the eviction. */
+    /**
+     * Reads this process's node. If a plain read already shows a challenge, the linearizable read is skipped, so that
+     * the response needs one transaction less than the eviction that it races with.
+     */
     private Promise<MetaStore.@Nullable Node> readForCheck() {
         return store.get(path, loop)
                 .thenCompose(node -> node == null || Arrays.equals(node.data(), encode())
@@ -187,7 +191,10 @@ final class OwnRegistration {
                 .thenRun(() -> registeredSession = session);
     }
 
-    /** Keeps a node of the current session. Replaces one of an earlier session atomically, so that this process never seems to have ended. */
+    /**
+     * Keeps the existing node if it belongs to the current session. Otherwise replaces it atomically, so that this
+     * process never seems to have ended.
+     */
     private Promise<Void> keepOrReplace() {
         return store.getLinearizable(path, loop).thenCompose(node -> {
             if (node == null || closed) {
@@ -205,7 +212,7 @@ final class OwnRegistration {
         return record.build().toByteArray();
     }
 
-    /** Repeats a request about registrations, and fails with Unavailable after {@code timeout}. May be called from any thread. */
+    /** Retries a request about registrations; fails with Unavailable after {@code timeout}. Thread-safe. */
     <T extends @Nullable Object> Promise<T> retrying(String problem, Duration timeout, Supplier<Promise<T>> attempt) {
         return Retry.<T>until(
                         loop, Deadline.after(loop.clock(), timeout), BACKOFF, OwnRegistration::isRetryable, attempt)

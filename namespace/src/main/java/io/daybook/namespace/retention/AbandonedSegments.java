@@ -97,10 +97,7 @@ final class AbandonedSegments {
                                 }));
     }
 
-    /**
-     * Returns whether the owner has a session. A plain read is enough if it finds the owner's node. A missing node is
-     * confirmed with a linearizable read.
-     */
+    /** Returns whether the owner is registered. A missing node is confirmed with a linearizable read. */
     private Promise<Boolean> hasSession(StreamOwner owner) {
         String path = context.layout().instance(owner.instanceId());
         return context.store()

@@ -36,9 +36,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A limited amount of the work in a stream's {@link ArchivePlan}: it writes the {@code info}, deletes, copies and
- * evicts. A failed step does not stop the others, because a full store still deletes, and one that refuses deletions
- * may still accept copies.
+ * One time-limited round of the work in a stream's {@link ArchivePlan}. Its steps write the stream's {@code info}
+ * object, delete obsolete copies, copy segments to the archive, and evict copied segments from the bookies; see
+ * docs/internals/formats/archive.md. A failed step does not stop the others, because a full object store still accepts
+ * deletions, and a store that refuses deletions may still accept copies.
  *
  * <p>Thread safety: confined to the worker's loop, which is also that of the archive.
  */
@@ -50,7 +51,7 @@ final class ArchiveTurn {
 
     private static final int PURGED_COPIES_MAX = 100;
 
-    /** Reading back puts no load on the bookies, so it counts less against the worker's rate. */
+    /** Bytes read back from the archive do not load the bookies, so the rate limit divides them by this number. */
     private static final int VERIFICATION_DISCOUNT = 8;
 
     private final Archive archive;
@@ -61,13 +62,13 @@ final class ArchiveTurn {
     private final Loop loop;
     private final StreamId id;
 
-    /** The info is written from this plan, so only its garbage may be deleted. */
+    /** The plan at the start. The info is written from it, so only the garbage that it lists may be deleted. */
     private final ArchivePlan initial;
 
     private ArchivePlan plan;
     private @Nullable Exception firstFailure;
 
-    /** The location at the first step. The turn ends if it changes, because another may have an older info. */
+    /** The archive's location at the first step. The turn ends if it changes: the new one may hold an older info. */
     private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
 
     /**
@@ -109,7 +110,8 @@ final class ArchiveTurn {
         location = owned;
         List<Supplier<Promise<Void>>> steps =
                 List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
-        // 'archive init' changes the location before it clears each stream's info digest.
+        // 'archive init' changes the location before it updates each stream. If it has not reached this stream yet, the
+        // recorded info is at the old location, and must be written again.
         return change(ArchiveMutations.forgetInfoUnlessAt(location))
                 .thenCompose(done -> Async.forEachWhile(loop, steps, 1, this::mayContinue, this::attempt))
                 .thenRun(this::checkNotMoved);
@@ -122,7 +124,7 @@ final class ArchiveTurn {
         });
     }
 
-    /** The {@code info} stays due if the archive is moved or taken over meanwhile. */
+    /** Writes the {@code info} if it is due. It stays due if the archive is moved or taken over during the write. */
     private Promise<Void> writeInfo() {
         if (!initial.isInfoDue() && !ArchiveMutations.isElsewhere(initial.stream(), location)) {
             return loop.completed(null);
@@ -149,12 +151,12 @@ final class ArchiveTurn {
             throw new StreamException.LimitExceeded(
                     "too many unfinished copies are waiting to be deleted from the archive");
         }
-        // A replacement may have put another segment first.
+        // Segments are copied in order. Skip a segment that is no longer the next one, as after a merge or compaction.
         return forEachInTime(
                 plan.toCopy(), segment -> plan.toCopy().indexOf(segment) == 0 ? copy(segment) : loop.completed(null));
     }
 
-    /** A copy that is not committed stays in the slot, and the next turn cancels it. */
+    /** Copies a segment. A copy that is not committed stays registered as pending, and the next turn cancels it. */
     private Promise<Void> copy(SegmentInfo segment) {
         String copy = ArchiveFormat.newId(context.entropy());
         return change(ArchiveMutations.beginCopy(copy)).thenCompose(begun -> {
@@ -173,9 +175,9 @@ final class ArchiveTurn {
                     .forEachEntry(segment, writer::add)
                     .thenCompose(added -> writer.finish(this::paceVerification))
                     .thenCompose(written -> checkLocation())
-                    // The store may have been another one until that check.
+                    // Read the index back, because until that check the writes may have gone to a wrong store.
                     .thenCompose(owned -> archive.readIndex(id, copy))
-                    // A restore would ignore a copy that has begun before a takeover.
+                    // Do not commit a copy begun before a takeover of the archive: a restore would ignore it.
                     .thenCompose(index -> index.getGeneration().equals(archive.generation())
                             ? change(ArchiveMutations.commitCopy(before, segment, copy, location))
                                     .thenRun(() -> LOG.debug("wrote copy {} of {} stream={}", copy, segment, id))
@@ -199,7 +201,8 @@ final class ArchiveTurn {
     // ---- eviction
 
     private Promise<Void> evictSegments() {
-        // A restore learns of the seal from the info once the last ledger is gone.
+        // Evict from a sealed stream only if the info is current. Once the last ledger is gone, a restore can learn of
+        // the seal only from the info.
         boolean sealKnown = plan.stream().state() != StreamMetadata.LifeState.SEALED || plan.isInfoCurrent();
         return forEachInTime(
                 sealKnown && !ArchiveMutations.isElsewhere(plan.stream(), location) ? plan.toEvict() : List.of(),
@@ -267,9 +270,7 @@ final class ArchiveTurn {
                 .thenCompose(done -> change(ArchiveMutations.collected(deleted)));
     }
 
-    /**
-     * Deletes some copies of a deleted stream, including unlisted ones. Once none is left, deletes the {@code info}.
-     */
+    /** Deletes some copies of a deleted stream, even unlisted ones. Once none is left, deletes the {@code info}. */
     private Promise<Void> purge() {
         if (!plan.isPurgeDue() && !(plan.isDeleted() && firstFailure != null && plan.mayDeleteWithoutInfo())) {
             return loop.completed(null);

@@ -27,7 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The job that runs an {@link ArchiveTurn} when the {@link ArchivePlan} of a stream has one due.
+ * The background job that copies closed segments to the archive, evicts them from the bookies, and deletes obsolete
+ * copies. An {@link ArchivePlan} decides what is due for a stream, and an {@link ArchiveTurn} does one round of that
+ * work. This class starts the turns, backs off after failures, and reports backlogs and failures.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -38,20 +40,21 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     private static final Duration OVERDUE_AFTER = Duration.ofHours(1);
 
     /**
-     * How often a continuing failure is stored again after the first retry. Each change of the metadata wakes the
-     * stream's readers.
+     * A failure and its first retry are always stored in the stream's metadata. Further failures are normally stored
+     * only at this interval, because each change of the metadata wakes the stream's readers.
      */
     private static final Duration FAILURE_REPORT_INTERVAL = Duration.ofMinutes(2);
 
     /**
-     * A stream that fails by itself waits this many times as long as its turn has taken, so that it delays the others
-     * little.
+     * After a failure that is not the object store's, the retry delay grows by this multiple of the failed turn's
+     * duration, so that one broken stream takes little time from the others.
      */
     private static final int WASTED_TIME_FACTOR = 10;
 
-    /** The closed segments of a stream that wait for a copy, and whether its last turn has failed. */
+    /** The size of a stream's uncopied segments, since when they wait, and whether its last turn has failed. */
     private record Backlog(long bytes, long sinceMillis, boolean failing) {}
 
+    /** For a failing stream: when its next turn may start, and when its failure is next stored in the metadata. */
     private record Backoff(Deadline retry, Deadline report) {}
 
     private final JanitorContext context;
@@ -60,7 +63,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     private final Loop loop;
     private final Map<StreamId, Backoff> backoffs = new LinkedHashMap<>();
 
-    /** Has all archived streams of this worker. The metrics read it from other threads. */
+    /** Has an entry for each archived stream of this worker, even without a backlog. Metrics read it on any thread. */
     private final Map<StreamId, Backlog> backlogs = new ConcurrentHashMap<>();
 
     Archiver(JanitorContext context, Rewrites rewrites) {
@@ -83,7 +86,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
                 () -> backlogs.values().stream().filter(Backlog::failing).count());
     }
 
-    /** Lets the streams whose last turn has failed start another, and returns them. */
+    /** Ends the retry delays of all failing streams, and returns those streams. */
     List<StreamId> endBackoffs() {
         backoffs.replaceAll(
                 (stream, backoff) -> new Backoff(Deadline.after(loop.clock(), Duration.ZERO), backoff.report()));
@@ -153,7 +156,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
             context.problems().onWaiting(Duty.DUTY_ARCHIVE, id, plan.stream().name(), since, OVERDUE_AFTER);
         }
         Duration revisit = Duration.ofMillis(plan.nextChangeMillis()).minusMillis(plan.nowMillis());
-        // No event reports the end of a restore or a backoff, or the movement of a cursor.
+        // Poll, because no event reports the end of a restore or a backoff, or a cursor move that outdates the info.
         if (plan.isTurnDue()) {
             revisit = Collections.min(List.of(revisit, retryDelay));
         }
