@@ -249,7 +249,7 @@ public final class SimMetaStore implements MetaStore {
         }
     }
 
-    /** Closes the connection during an outage, without the delay after which the client would give it up. */
+    /** Suspends the connection during an outage now, instead of after a third of the session timeout. */
     void disconnect() {
         suspend(connectionEpoch);
     }
@@ -503,7 +503,7 @@ public final class SimMetaStore implements MetaStore {
             notificationPending = true;
             Runnable delivery = () -> {
                 notificationPending = false;
-                // The server that reports a change has applied it, so its later reads show it.
+                // Later reads must show the change, because the server that reports it has applied it.
                 lastSeenChange = Math.max(lastSeenChange, notifiedChange);
                 call();
             };
@@ -574,7 +574,7 @@ public final class SimMetaStore implements MetaStore {
             sendInOrder(0, () -> {
                 if (started == attempt) {
                     epoch = ++lastEpoch;
-                    // The notifications that are still in transit may be overtaken, so these follow in order.
+                    // Responses may overtake notifications sent before the interruption, so notify again in order.
                     List.copyOf(watchers).stream()
                             .filter(watcher -> watcher.path.startsWith(prefix))
                             .forEach(Watcher::restart);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A view of a {@link SimMetaStore} whose requests fail once one session has ended; see {@link MetaStore#inSession}. */
+/** A view of a {@link SimMetaStore} that is bound to one session; see {@link MetaStore#inSession}. */
 final class SimSessionView extends ForwardingMetaStore {
 
     private final long session;

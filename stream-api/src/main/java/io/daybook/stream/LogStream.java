@@ -63,7 +63,7 @@ public interface LogStream {
     CompletableFuture<StreamWriter> openWriter(WriterOptions options);
 
     /**
-     * Opens a writer in a given role.
+     * Opens a writer in the role that {@code claim} describes, such as the shared writer of a proxy.
      *
      * @hidden
      */
@@ -166,7 +166,7 @@ public interface LogStream {
     }
 
     /**
-     * Finds one cursor, at a cost that does not depend on the others.
+     * Finds one cursor, at a cost that does not depend on the number of cursors.
      *
      * @hidden
      */

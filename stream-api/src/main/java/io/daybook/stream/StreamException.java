@@ -145,7 +145,8 @@ public abstract sealed class StreamException extends DaybookException {
         }
 
         /**
-         * Returns whether no other writer is known, as after a recovery by the janitor. Not transmitted by a proxy.
+         * Returns whether no other writer is known to have taken over, as after a recovery by the janitor. The writer
+         * may then try to reopen the stream. This detail is not transmitted by a proxy.
          *
          * @hidden
          */
@@ -244,9 +245,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /**
-     * The writer, reader or connection was closed, or an ordered writer has stopped because an earlier append failed.
-     */
+    /** The writer, reader or connection was closed, or an ordered writer has stopped after a failed append. */
     public static final class Closed extends StreamException {
         private static final long serialVersionUID = 1;
 
@@ -297,7 +296,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
 
         /**
-         * Creates the failure for a change of configuration that another one has overtaken.
+         * Creates the failure for a change of configuration that conflicts with a concurrent change.
          *
          * @hidden
          */
@@ -510,8 +509,8 @@ public abstract sealed class StreamException extends DaybookException {
         }
 
         /**
-         * Returns whether a proxy has rejected the writer of its client, and not a token. The client reports that as
-         * {@link OwnershipLost}, which inside a proxy means that the proxy itself has lost the stream.
+         * Returns whether the cause is that the client's writer was replaced, rather than an outdated token. The client
+         * reports {@link OwnershipLost}. Inside a proxy, that type means that the proxy itself has lost the stream.
          *
          * @hidden
          */
@@ -588,9 +587,7 @@ public abstract sealed class StreamException extends DaybookException {
         }
     }
 
-    /**
-     * The operation is not supported by this client or proxy, or the stream was written in a format of a newer release.
-     */
+    /** This client or proxy does not support the operation, or the stream has the format of a newer release. */
     public static final class Unsupported extends StreamException {
         private static final long serialVersionUID = 1;
 

@@ -4,10 +4,10 @@ import io.daybook.base.Internal;
 
 /**
  * The role in which a writer acquires its stream. The <em>leader</em> of a stream is the application's writer that
- * excludes all others: a direct writer, or a writer that has taken the stream over through a proxy. The epoch in which
- * it opened the stream identifies it. A leader lasts through later ownership epochs until another writer comes between.
+ * excludes all others: a direct writer, or a writer that has taken the stream over through a proxy. A leader is
+ * identified by the epoch in which it opened the stream, and lasts through later epochs until a writer replaces it.
  *
- * @param epoch depends on the kind; 0 if unused
+ * @param epoch the argument of {@link #resume} or {@link #forClient}; otherwise 0
  * @param appendsWaiting whether to open a segment while the stream is being recovered, instead of for the first batch
  * @hidden
  */
@@ -19,7 +19,7 @@ public record WriterClaim(Kind kind, long epoch, boolean appendsWaiting) {
     /** The writer of a proxy, which its clients share. */
     public static final WriterClaim SHARED = new WriterClaim(Kind.SHARED, 0);
 
-    /** The same writer, for clients that are about to append. */
+    /** Like {@link #SHARED}, but opens a segment early, because clients are about to append. */
     public static final WriterClaim SHARED_FOR_APPENDS = new WriterClaim(Kind.SHARED, 0, true);
 
     public WriterClaim(Kind kind, long epoch) {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterProxy {
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
 
-    /** The map of a compaction pass holds 15 keys. */
+    /** Limits the key map of a compaction pass to 15 keys, so that the small streams of a run can fill it. */
     private static final RewriteLimits REWRITE_LIMITS =
             new RewriteLimits(RewriteLimits.DEFAULT.rate(), DataSize.bytes(480));
 
@@ -87,7 +87,7 @@ final class ClusterProxy {
         return running == null ? null : probe;
     }
 
-    /** A request that gets no response, because its proxy stops, times out. */
+    /** Forwards a request, with delays and a timeout. {@code sender} is this proxy's generation when it sends. */
     private <T> CompletableFuture<T> forward(
             String to, Function<StreamService, CompletableFuture<T>> request, int sender) {
         SimWorld world = node.world();
@@ -118,7 +118,7 @@ final class ClusterProxy {
         return response;
     }
 
-    /** Deletes the registration of this proxy without a challenge. */
+    /** Deletes the registration of this proxy, as a failure detector that wrongly presumes it dead would. */
     void evict() {
         OwnedStreams owned = streams();
         NamespaceConfig config = cluster.namespaceConfig();
@@ -150,7 +150,7 @@ final class ClusterProxy {
             OwnedStreams owned = new OwnedStreams(
                     client.namespace(), Limits.idle(idleRelease), address(), links, memory.streams(), client.loops());
             SharedTails tails = new SharedTails(client.namespace(), client.loops(), memory);
-            // With a short timeout, most events of a run are pings.
+            // The timeout is usually long, because with a short one most events of a run would be pings.
             owned.detectFailures(
                     failureTimeout != null
                             ? failureTimeout

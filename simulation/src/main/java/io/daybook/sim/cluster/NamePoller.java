@@ -22,8 +22,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Polls streams by name through the proxies, whose caches must never show an earlier stream of a name, or an earlier
- * tail.
+ * Polls streams by name through the proxies, to check their caches. A read must never return a stream that had the name
+ * earlier, or a tail before the end of an ended segment.
  */
 final class NamePoller {
     private static final Caller CALLER = Caller.unrestricted("poller");
@@ -34,7 +34,7 @@ final class NamePoller {
     private final SimWorld world;
     private final SimRandom random;
     private final Catalog catalog;
-    // A fetch recovers the stream of a failed owner, so some runs leave that to the appends and the janitor.
+    // A fetch recovers the stream of a failed owner. Some runs do not fetch, so that appends or the janitor must.
     private final boolean checksEnds;
 
     NamePoller(SimCluster cluster, Catalog catalog) {
@@ -45,7 +45,7 @@ final class NamePoller {
         this.checksEnds = random.flip();
     }
 
-    /** Sometimes delays the notifications of a proxy, so that it does not learn of the next command in time. */
+    /** Sometimes delays the watch notifications of a proxy, so that its cache misses the next change of a stream. */
     void maybeDelayWatches() {
         SimNode proxy =
                 cluster.proxies().get(random.below(cluster.proxies().size())).node();

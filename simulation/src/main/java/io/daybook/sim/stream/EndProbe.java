@@ -28,8 +28,8 @@ public final class EndProbe {
     }
 
     /**
-     * Starts a fetch, and sometimes a lookup. Either may fail, but must not report a lower end, except for a direct
-     * writer.
+     * Requests the end of a stream as ListOffsets does if {@code lookUp} is set, and otherwise as Fetch does. The
+     * request may fail, but must not report an end below {@code acknowledged}, unless a direct writer owns the stream.
      *
      * @param acknowledged the offset after the last record that has been acknowledged so far
      */

@@ -17,8 +17,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * One run of the failover scenario. Clients append, with and without sequence numbers, and ask for the tail through any proxy. Proxies are
- * killed, paused, partitioned in one direction, cut off from the bookies, and evicted at any moment. {@link StreamHistory} checks the records.
+ * One run of the failover scenario. Clients append, with and without sequence numbers, and request the tail through any
+ * proxy. Proxies are killed, paused, partitioned in one direction, cut off from the bookies, and evicted at any moment.
+ * {@link StreamHistory} checks the records.
  */
 final class FailoverRun {
     private static final String STREAM = "s";
@@ -56,7 +57,7 @@ final class FailoverRun {
             runningClients++;
             next("c" + client, client % 2 == 0, 0);
         }
-        // A fetch recovers the stream of a failed owner, so some runs leave that to the appends.
+        // A fetch recovers the stream of a failed owner. Some runs do not fetch, so that an append must recover it.
         if (random.below(4) > 0) {
             PROXIES.forEach(proxy -> pollEnd(proxy, id));
         }
@@ -89,7 +90,7 @@ final class FailoverRun {
                 sim.metadata().outage(true);
                 sim.later(nanos, () -> sim.metadata().outage(false));
             }
-            // This lasts until the next such fault, so the other proxies may have to finish the run.
+            // The cut-off lasts until the next one, so the other proxies may have to finish the run.
             case 8 -> proxies.cutOffFromBookies(List.of(proxy));
             default -> proxies.evict(proxy);
         }

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of the group scenario. The owners of two group streams append commits and write frequent snapshots, while
- * proxies are killed, paused, evicted, drained and stopped, and ledger writers fail. {@link GroupHistory} checks each state that
- * a new owner loads, and each state that a process without ownership reads.
+ * proxies are killed, paused, evicted, drained and stopped, and ledger writers fail. {@link GroupHistory} checks each
+ * state that a new owner loads, and each state that a process without ownership reads.
  */
 final class GroupRun {
     private static final int STEPS = 12;
@@ -39,7 +39,7 @@ final class GroupRun {
     private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
     private static final List<String> PROXIES = List.of("http://p0", "http://p1", "http://p2");
 
-    /** How old the state may be that an owner reports: one second, and a margin for the drift of its clock. */
+    /** The maximum age of the state that an owner reports: one second, plus a margin for clock drift. */
     private static final Duration STALENESS_MAX = Duration.ofMillis(1_100);
 
     private final SimWorld sim;
@@ -110,7 +110,7 @@ final class GroupRun {
 
     private void restart(String name) {
         if (random.flip()) {
-            // Spares the next owner the session timeout.
+            // Expire the session now, so that the next owner need not wait for its timeout.
             sim.metadata().expireSession(name);
         }
         sim.node(name).kill();
@@ -173,7 +173,7 @@ final class GroupRun {
     }
 
     private void finish(GroupLogReader reader) {
-        // Let the pauses, drains and sessions of killed proxies end.
+        // Wait until the pauses and drains have ended, and the sessions of killed proxies have expired.
         sim.runFor(Duration.ofSeconds(25));
         for (int i = 0; i < STREAMS; i++) {
             int index = i;
@@ -266,7 +266,7 @@ final class GroupRun {
         }
     }
 
-    /** One period of ownership. Like a coordinator, it bases each commit on its own earlier ones. */
+    /** One proxy's period of ownership of a group stream. Like a coordinator, it bases each commit on its last one. */
     private final class Term {
         private final GroupLog log;
         private final Loop loop;

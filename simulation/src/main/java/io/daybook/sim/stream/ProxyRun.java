@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of the proxy scenario. Idempotent producers send each append to a random proxy, follow redirects, and retry
- * until it is acknowledged. Readers tail the stream. Meanwhile proxies are killed, paused, evicted, drained and closed, and
- * ledger writers fail. Then the faults end, and {@link StreamHistory} checks the results.
+ * until it is acknowledged. Readers tail the stream. Meanwhile proxies are killed, paused, evicted, drained and closed,
+ * and ledger writers fail. Then the faults end, and {@link StreamHistory} checks the results.
  */
 final class ProxyRun {
     private static final int STEPS = 16;

@@ -27,8 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proxies with the whole {@link StreamService}, and the requests that clients and other proxies send to it. A request can
- * be delayed or duplicated, and its response can be lost.
+ * Runs simulated proxies with a full {@link StreamService}, and delivers the requests of clients and other proxies to
+ * them. A request can be delayed or duplicated, and its response can be lost.
  */
 final class SimProxies {
     private static final Caller CALLER = Caller.unrestricted("client");
@@ -55,7 +55,7 @@ final class SimProxies {
         this.names = names;
     }
 
-    /** Sets the failure timeout of the proxies that start from now on. Zero stands for a release without evictions. */
+    /** Sets the failure timeout of the proxies that start from now on. Zero turns failure detection off. */
     void failureTimeout(Duration timeout) {
         failureTimeout = timeout;
     }
@@ -74,7 +74,7 @@ final class SimProxies {
         }
     }
 
-    /** Deletes the registration of a running proxy without a challenge. */
+    /** Deletes the registration of a running proxy, as a failure detector that wrongly presumes it dead would. */
     void evict(String name) {
         OwnedStreams owned = owned(name);
         if (owned != null) {
@@ -82,7 +82,7 @@ final class SimProxies {
         }
     }
 
-    /** Cuts exactly the current processes of these proxies off from the bookies. */
+    /** Cuts the running processes of these proxies off from the bookies, and ends any earlier cut-off. */
     void cutOffFromBookies(List<String> cut) {
         List<Loop> loops = cut.stream()
                 .filter(running::containsKey)

@@ -41,7 +41,7 @@ final class StreamWorld {
     // The number of linearizable metadata reads by all processes.
     int metadataReads;
 
-    // The highest number of those reads that were in flight together.
+    // The highest number of concurrent linearizable reads.
     int concurrentReadsMax;
     private int concurrentReads;
     // Reads fail for the paths that end with this suffix.

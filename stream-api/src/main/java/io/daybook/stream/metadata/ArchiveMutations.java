@@ -16,15 +16,16 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The changes with which segments are copied to the archive and evicted from the bookies. A copy has its own slot, so
- * that retention never waits for the archive. A change whose segment is no longer listed, or whose stream is held, has
- * no effect.
+ * The metadata changes with which segments are copied to the archive and evicted from the bookies. The copy in progress
+ * is registered in its own field, not in the rewrite slot, so that retention never waits for the archive. A change has
+ * no effect if its segment is no longer listed, or if its stream is {@linkplain RestoreMutations held} by a restore.
+ * The {@code info} is the object in the archive that describes the stream: its name, settings, head and cursors.
  *
  * @hidden
  */
 @Internal
 public final class ArchiveMutations {
-    /** How many unfinished copies the garbage list takes, besides those of removed segments. */
+    /** The maximum number of unfinished copies in the garbage list. The copies of removed segments do not count. */
     private static final int FAILED_COPIES_MAX = 256;
 
     private static final int FAILURE_LENGTH_MAX = 1_000;
@@ -43,7 +44,7 @@ public final class ArchiveMutations {
                 < FAILED_COPIES_MAX;
     }
 
-    /** Registers a copy before its first object is written, if the slot is free. */
+    /** Registers a copy before its first object is written, unless another copy is in progress. */
     public static Mutation beginCopy(String copy) {
         return change(
                 "begin-copy",
@@ -53,7 +54,7 @@ public final class ArchiveMutations {
                 (current, next) -> next.changeArchive(archive -> archive.setPendingCopy(copy)));
     }
 
-    /** Returns whether the stream records a location other than {@code location}. */
+    /** Returns whether the stream's metadata names an archive location other than {@code location}. */
     public static boolean isElsewhere(StreamMetadata stream, ArchiveLocation location) {
         return isElsewhere(state(stream), location);
     }
@@ -67,8 +68,8 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Lists the registered copy, unless the stream records another location or a {@link #fence} has followed
-     * {@code before}.
+     * Attaches the registered copy to its segment, unless the stream names another location or a {@link #fence} has
+     * been applied since {@code before}.
      *
      * @param before metadata that was read before the copy was read back at {@code location}
      */
@@ -100,9 +101,7 @@ public final class ArchiveMutations {
                 });
     }
 
-    /**
-     * Turns the damaged copy of a segment that still has its ledger into garbage, so that the segment is copied again.
-     */
+    /** Turns a segment's damaged copy into garbage, so that the segment is copied again from its ledger. */
     public static Mutation discardCopy(SegmentInfo segment, long notBeforeMillis) {
         return change(
                 "discard-copy",
@@ -116,8 +115,8 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Returns the segments that may leave the bookies. The newest closed segment of an active stream stays, because the
-     * next owner reads its producers.
+     * Returns the segments whose ledgers may be deleted from the bookies. The newest closed segment of an active stream
+     * stays, because the next owner restores the state of the producers from it.
      */
     public static List<SegmentInfo> evictable(StreamMetadata stream) {
         if (!stream.config().archive().enabled()) {
@@ -134,14 +133,14 @@ public final class ArchiveMutations {
                 .toList();
     }
 
-    /** Returns whether the garbage list can take an evicted ledger, and still those of truncations and replacements. */
+    /** Returns whether the garbage list can take an evicted ledger, and keep space for truncations and rewrites. */
     public static boolean canEvict(StreamMetadata stream) {
         return stream.garbage().size() < UpkeepMutations.GARBAGE_MAX / 2;
     }
 
     /**
-     * Turns the ledger of a segment into garbage, unless the stream records another location, or a change of the policy
-     * or a {@link #fence} has followed {@code before}.
+     * Turns the ledger of a segment into garbage, unless the stream names another location, or a change of the archive
+     * policy or a {@link #fence} has been applied since {@code before}.
      *
      * @param before metadata that was read just before the copy was read back at {@code location}
      */
@@ -161,8 +160,8 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Records {@code location} and makes the worker write the {@code info} there, unless another fence has followed
-     * {@code source}.
+     * Records {@code location} and raises the location epoch, which rejects the changes that workers have prepared
+     * earlier. The {@code info} is then written again. Does nothing if another fence was applied since {@code source}.
      *
      * @param source metadata that was read before {@code location} was last seen to be the namespace's
      */
@@ -173,7 +172,7 @@ public final class ArchiveMutations {
                 current -> state(current).getLocationEpoch() == epoch,
                 (current, next) -> next.changeArchive(archive -> {
                     if (archive.getLocationDigest() != digest(location)) {
-                        // The failures of the previous store must not permit deletions without an info.
+                        // Failures at the previous location must not permit deletions before the info is written.
                         archive.clearFailure().clearFailingSinceMs();
                     }
                     archive.clearInfoDigest()
@@ -208,8 +207,8 @@ public final class ArchiveMutations {
     }
 
     /**
-     * Records that the {@code info} is at {@code location}, unless a {@link #fence} has followed {@code source}, or
-     * another worker has recorded another location meanwhile.
+     * Records that the {@code info} is at {@code location}, unless a {@link #fence} has been applied since
+     * {@code source}, or another worker has recorded another location meanwhile.
      *
      * @param source the metadata from which the {@code info} was made, read before the last check of {@code location}
      */
@@ -242,7 +241,7 @@ public final class ArchiveMutations {
         });
     }
 
-    /** Lets the janitor remove a deleted stream from the trash. */
+    /** Records that a deleted stream is purged from the archive, so that the janitor may remove it from the trash. */
     public static Mutation purged() {
         return progress("purge-archive", archive -> archive.setPurged(true));
     }
@@ -293,7 +292,7 @@ public final class ArchiveMutations {
                 current -> current.with(next -> change.accept(current, next)));
     }
 
-    /** An idempotent change that touches no segment, and also applies to a deleted stream. */
+    /** Returns a mutation for an idempotent change that touches no segment. It also applies to a deleted stream. */
     private static Mutation progress(String name, Consumer<ArchiveRecord.Builder> change) {
         UnaryOperator<StreamMetadata> apply = current -> current.with(next -> next.changeArchive(change));
         return new MaintenanceMutation(

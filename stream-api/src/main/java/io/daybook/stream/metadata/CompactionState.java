@@ -26,7 +26,7 @@ public final class CompactionState {
 
     private CompactionState() {}
 
-    /** Returns whether the stream has holes, or can get them at any time. */
+    /** Returns whether the stream has holes (offsets removed by compaction), or can get them at any time. */
     public static boolean mayHaveHoles(StreamMetadata stream) {
         return StreamFeature.COMPACTION.isSetIn(stream)
                 && (stream.config().compaction().enabled()
@@ -41,8 +41,8 @@ public final class CompactionState {
     }
 
     /**
-     * Extends a read that has skipped holes on its way to {@code end} to the records that may have caused them, so that
-     * no key is missing.
+     * Returns the offset up to which a read must continue if it has skipped holes before {@code end}. The records that
+     * replaced the removed ones can lie beyond {@code end}, and the reader would otherwise miss their keys.
      */
     public static long endAfterHoles(StreamInfo stream, long end) {
         CompactionStatus compaction = stream.compaction();
@@ -57,12 +57,12 @@ public final class CompactionState {
                 null);
     }
 
-    /** Returns the offset at which the next pass starts to map keys. */
+    /** Returns the clean offset, below which each key occurs at most once. The next pass maps keys from there. */
     public static long cleanOffset(StreamMetadata stream) {
         return Math.max(stream.head(), stream.stored().getCompaction().getCleanOffset());
     }
 
-    /** Estimates the stored size of a range of offsets, as far as closed segments have them. */
+    /** Estimates the stored size of a range of offsets. Only closed segments count. */
     public static long bytesBetween(StreamMetadata stream, long from, long to) {
         long bytes = 0;
         for (SegmentInfo segment : stream.segments()) {
@@ -75,7 +75,7 @@ public final class CompactionState {
         return bytes;
     }
 
-    /** Returns null unless the stream {@linkplain #mayHaveHoles may have holes}. */
+    /** Returns the status of compaction, or null unless the stream {@linkplain #mayHaveHoles may have holes}. */
     public static @Nullable CompactionStatus describe(StreamMetadata stream) {
         if (!mayHaveHoles(stream)) {
             return null;
@@ -112,7 +112,7 @@ public final class CompactionState {
                 && ArchiveState.isRetained(stream, segment);
     }
 
-    /** Explains that the last failure of the archive keeps a pass from starting. */
+    /** Returns the message for a pass that cannot start because archiving has failed. */
     public static String archiveObstacle(StreamMetadata stream) {
         return "its segments must be archived first, which has failed (%s); 'daybook archive run %s' tries that again"
                 .formatted(stream.stored().getArchive().getFailure(), ShellQuoting.quote(stream.name()));
@@ -125,7 +125,7 @@ public final class CompactionState {
                 state -> withoutFailure(state).setRequestedOffset(Math.max(state.getRequestedOffset(), tail)));
     }
 
-    /** Ends the request that {@code seen} has, unless it has been extended. */
+    /** Ends the compaction request in {@code seen}, unless a later request has raised its offset. */
     public static Mutation endRequest(StreamMetadata seen) {
         long requested = seen.stored().getCompaction().getRequestedOffset();
         return change(
@@ -133,7 +133,7 @@ public final class CompactionState {
                 state -> state.getRequestedOffset() == requested ? state.clearRequestedOffset() : state);
     }
 
-    /** Makes passes due until they have reached {@code limit}, unless an earlier limit is still to be reached. */
+    /** Records the start of a pass. Passes stay due until they reach {@code limit}, or an unreached earlier limit. */
     public static Mutation beginPass(long start, long limit) {
         return change(
                 "begin-compaction",
@@ -150,7 +150,7 @@ public final class CompactionState {
      * Records that no obsolete record is left before {@code clean}.
      *
      * @param seen the metadata at the start of the pass
-     * @param latest the metadata after its last replacement
+     * @param latest the metadata after the pass has replaced its last segments
      */
     public static Mutation endPass(StreamMetadata seen, StreamMetadata latest, long clean) {
         long passVersion = seen.stored().getLastVersion() + 1;
@@ -167,8 +167,8 @@ public final class CompactionState {
     }
 
     /**
-     * Records that a pass up to {@code limit} has left a few obsolete records. The clean offset stays, so the next pass
-     * of any release finds them again, and no tombstone expires before they are gone.
+     * Records that a pass up to {@code limit} has left a few obsolete records. The clean offset stays, so that the next
+     * pass finds them again, even in an earlier release, and no tombstone expires before they are gone.
      *
      * @param sinceMillis when the oldest uncompacted segment was appended
      */
@@ -198,7 +198,8 @@ public final class CompactionState {
     }
 
     /**
-     * Turns the checkpoint of {@code seen} into the tombstone horizon, and its clean offset into the next checkpoint.
+     * Advances the <em>horizon</em>, below which tombstones may be removed, to the checkpoint of {@code seen}. The
+     * <em>checkpoint</em> is an earlier clean offset with its time; the clean offset of {@code seen} becomes the next.
      *
      * @param nowMillis an upper bound of the time at which {@code seen} was read
      */
@@ -227,7 +228,7 @@ public final class CompactionState {
         return state.clearFailure().clearFailures().clearFailedMs();
     }
 
-    /** Returns a mutation that applies an idempotent change, unless the stream is held. */
+    /** Returns a mutation that applies an idempotent change, unless a restore holds the stream. */
     private static Mutation change(String name, UnaryOperator<CompactionRecord.Builder> change) {
         Function<StreamMetadata, CompactionRecord> changed = current ->
                 change.apply(current.stored().getCompaction().toBuilder()).build();

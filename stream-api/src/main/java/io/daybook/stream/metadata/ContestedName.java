@@ -6,9 +6,9 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 
 /**
- * Reads and changes the mark of a restored stream whose name had passed to another stream after the backup. The clients of that name would
- * append to the wrong stream, and would skip records of the right one. The stream therefore rejects new writers and readers until it is renamed, or
- * garbage collection is resumed.
+ * Reads and changes the mark of a restored stream whose name had passed to another stream after the backup. The clients
+ * of that name would append to the wrong stream, and would skip records of the right one. A marked stream therefore
+ * rejects new writers and readers until it is renamed, or garbage collection is resumed.
  *
  * @hidden
  */
@@ -57,8 +57,9 @@ public final class ContestedName {
     }
 
     /**
-     * Returns whether a position may be meant for another stream of the same name. That includes the head, because its reader could save an
-     * offset, and later skip the records before it in the other stream.
+     * Returns whether a position may be meant for another stream of the same name, which is true unless it is a token.
+     * Even a reader at the head could save an offset, and later skip the records before that offset in the other
+     * stream.
      */
     public static boolean needsConfirmation(StartPosition start) {
         return start.token() == null;

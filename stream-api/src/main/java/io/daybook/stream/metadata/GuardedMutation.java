@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A mutation with its own precondition. A {@link MaintenanceMutation} has a row of {@link StreamAccess} instead. */
+/** A mutation with its own precondition, unlike {@link MaintenanceMutation}, which consults {@link StreamAccess}. */
 public record GuardedMutation(
         String name,
         boolean doneOnlyIfAmbiguous,

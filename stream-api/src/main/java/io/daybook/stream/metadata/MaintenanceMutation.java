@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A mutation that needs no ownership. Its operation decides on which streams it is refused, or does nothing. */
+/** A mutation that needs no ownership. {@link StreamAccess} decides whether its operation is refused or skipped. */
 class MaintenanceMutation implements Mutation {
     private final String name;
     private final Operation operation;

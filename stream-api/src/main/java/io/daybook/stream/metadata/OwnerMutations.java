@@ -34,18 +34,16 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         return claim(role, metadata -> true);
     }
 
-    /**
-     * Claims the stream as {@link #claim(WriterClaim)} does, but fails with OwnershipLost unless it is {@code wanted}.
-     */
+    /** Like {@link #claim(WriterClaim)}, but fails with OwnershipLost if {@code wanted} rejects the metadata. */
     public Mutation claim(WriterClaim role, Predicate<StreamMetadata> wanted) {
         UnaryOperator<StreamMetadata> claim =
                 current -> ownedBy(current, self).with(next -> next.stored = Leadership.claimed(current, role, self));
         return new GuardedMutation("claim", true, this::isOwner, claim, metadata -> {
             StreamException ended = StreamAccess.refusal(metadata, Operation.CLAIM);
-            // A proxy can remove the leader without raising the epoch.
+            // Comparing epochs is not enough, because a proxy can remove the leader without raising the epoch.
             boolean replaced =
                     role.kind() == WriterClaim.Kind.RESUME && !Leadership.hasDirectLeader(metadata, role.epoch());
-            // A claim that began before the metadata was lost may find the same epoch in the backup.
+            // A claim that began before a restore may find the expected epoch in the backup, and must not succeed.
             boolean claimable = metadata.epoch() == epoch - 1 && !RestoreMutations.isHeld(metadata);
             return wanted.test(metadata) && (ended != null || (claimable && !replaced))
                     ? ended
@@ -167,9 +165,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 current -> sealed(withSegmentsClosed(current, last, tail, nowMillis), tail.nextOffset()));
     }
 
-    /**
-     * Returns the metadata with the prepared segment dropped and, if {@code last} is given, the open segment closed.
-     */
+    /** Returns the metadata with the prepared segment dropped and, given {@code last}, the open segment closed. */
     private StreamMetadata withSegmentsClosed(
             StreamMetadata current, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
         StreamMetadata updated = current.with(next -> {
@@ -197,9 +193,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         });
     }
 
-    /**
-     * Returns the failure that prevents this owner from changing {@code metadata}, or null if it still owns the stream.
-     */
+    /** Returns the failure that prevents this owner from changing {@code metadata}, or null if it owns the stream. */
     public @Nullable StreamException ownerRefusal(StreamMetadata metadata) {
         StreamException deleted = StreamAccess.refusal(metadata, Operation.UPDATE);
         return deleted != null || isOwner(metadata) ? deleted : ownershipLost(metadata);

@@ -29,7 +29,7 @@ public interface Ownership {
      */
     Promise<Boolean> isLive(StreamOwner owner, StreamId stream, Loop loop);
 
-    /** Returns true if {@code owner} is known to have ended. If not, {@link #isLive} has to find out. */
+    /** Returns true if {@code owner} is already known to be dead. Otherwise only {@link #isLive} can tell. */
     default boolean hasEnded(StreamOwner owner) {
         return false;
     }

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The changes of a stream's metadata with which one ledger replaces a <em>run</em> of adjacent ended segments.
- * {@link #begin} registers the ledger in the stream's only rewrite slot, and assigns its version. {@link #commit} lists
- * it. Either turns the ledger into garbage instead if the run or the settings for deletion have changed, or if the
- * stream is held.
+ * {@link #begin} registers the ledger in the rewrite slot, which admits one replacement at a time, and assigns its
+ * version. {@link #commit} puts it in place of the run. Both turn the ledger into garbage instead if the run or the
+ * retention or compaction settings have changed, or if the stream is {@linkplain RestoreMutations held} by a restore.
  *
  * @param before the metadata from which the run was chosen
  * @param worker the id of the worker, or null for the janitor
@@ -33,7 +33,7 @@ public record Replacement(
         run = List.copyOf(run);
     }
 
-    /** Returns the segment whose number, epoch and creation time the result has. */
+    /** Returns the last segment of the run. The replacement inherits its number, epoch and creation time. */
     public SegmentInfo last() {
         return run.get(run.size() - 1);
     }
@@ -46,7 +46,7 @@ public record Replacement(
                 .orElseThrow();
     }
 
-    /** Returns what the segment start says about the replacement. {@code begun} is the result of {@link #begin}. */
+    /** Returns the label for the new ledger's first entry. {@code begun} is the metadata after {@link #begin}. */
     public ReplacementLabel label(StreamMetadata begun) {
         ReplacementLabel.Builder label = ReplacementLabel.newBuilder()
                 .setVersion(begun.stored().getLastVersion())
@@ -84,7 +84,7 @@ public record Replacement(
         return commit(copy, label, content, firstTombstone(), nowMillis);
     }
 
-    /** Commits a copy that has another {@link Lineage#firstTombstone} than the run. */
+    /** Replaces the run with {@code copy}, whose {@link Lineage#firstTombstone} may differ from that of the run. */
     public Mutation commit(
             LedgerId copy, ReplacementLabel label, SegmentEnding content, long firstTombstone, long nowMillis) {
         Predicate<StreamMetadata> done = current -> !copy.equals(current.rewriteLedger());
@@ -131,7 +131,7 @@ public record Replacement(
         return permitted ? Collections.indexOfSubList(content(current.segments()), content(run)) : -1;
     }
 
-    /** Copying and eviction do not change the content, and continue during a replacement. */
+    /** Returns the segments without their archive state, because archiving continues during a replacement. */
     private static List<SegmentInfo> content(List<SegmentInfo> segments) {
         return segments.stream().map(segment -> segment.storedIn(null, false)).toList();
     }

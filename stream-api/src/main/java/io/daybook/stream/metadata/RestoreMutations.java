@@ -34,22 +34,20 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class RestoreMutations {
     /**
-     * The epochs that a release skips. An owner that wrote nothing leaves no trace on the bookies, so the highest epoch
-     * before the restore is unknown. A writer that resolves an append by its epoch must not find that epoch reused.
+     * How many epochs {@link #release} skips. An owner that wrote nothing leaves no trace on the bookies, so the last
+     * epoch before the restore is unknown. A writer that resolves an append by its epoch must not find it reused.
      */
     private static final long SKIPPED_EPOCHS = 1_000_000;
 
-    /**
-     * More garbage would not fit into the stream's node. Further unused ledgers stay, until an operator deletes them.
-     */
+    /** The limit of the garbage list, to fit the stream's node. An operator must delete any further unused ledgers. */
     static final int GARBAGE_MAX = 10_000;
 
-    /** Further unused copies stay in the archive, unlisted. */
+    /** The limit of the archive's garbage list. Any further unused copies stay in the archive, unlisted. */
     private static final int GARBAGE_COPIES_MAX = 3_000;
 
     private RestoreMutations() {}
 
-    /** Returns a stream's node from a backup without its owner, and held unless the stream is deleted. */
+    /** Returns a stream's node from a backup with the owner removed. Unless the stream is deleted, it is now held. */
     public static byte[] hold(byte[] node) {
         return hold(node, false, false);
     }
@@ -91,7 +89,7 @@ public final class RestoreMutations {
     }
 
     /**
-     * A stream as the bookies have it.
+     * The state of a stream as reconstructed from its ledgers on the bookies.
      *
      * @param segments the ended segments
      * @param seals whether the last segment seals the stream
@@ -113,7 +111,7 @@ public final class RestoreMutations {
             Archiving archiving) {}
 
     /**
-     * What the archive has of a stream.
+     * What the restore has found in the archive for a stream.
      *
      * @param policy the policy if it is newer than the backup, otherwise null
      * @param disposable the copies that become garbage unless a segment has them, each with its end offset
@@ -121,8 +119,8 @@ public final class RestoreMutations {
     public record Archiving(boolean hasObjects, @Nullable ArchivePolicy policy, Map<String, Long> disposable) {}
 
     /**
-     * Gives a held stream new segments, and releases it. Of a stream that is not held, only the ended segments are
-     * replaced.
+     * Gives a held stream the {@code rebuilt} segments, and {@linkplain #release releases} it. If the stream is not
+     * held, replaces only its ended segments.
      *
      * @param before the metadata from which {@code rebuilt} was derived
      */
@@ -164,8 +162,8 @@ public final class RestoreMutations {
     }
 
     /**
-     * Gives a held stream the first {@code count} segments of {@code rebuilt}, because one write cannot add any number
-     * of them. They must stand for all segments that the stream lists.
+     * Gives a held stream only the first {@code count} segments of {@code rebuilt}, because the size of a write is
+     * limited. These segments must cover all segments that the stream lists now.
      */
     public static Mutation extend(StreamMetadata before, Rebuilt rebuilt, int count, long garbageNotBefore) {
         List<SegmentInfo> first = rebuilt.segments().subList(0, count);
@@ -177,7 +175,7 @@ public final class RestoreMutations {
                     next.segments = new ArrayList<>(first);
                     next.head = Math.max(current.head(), rebuilt.head());
                     next.tail = current.tail().at(first.get(count - 1).endOffset());
-                    // A repeated reconciliation must find the other unused ledgers again.
+                    // Discard only listed ledgers: a repeated reconciliation must find the other unused ones again.
                     Set<LedgerId> listed =
                             current.segments().stream().map(SegmentInfo::ledger).collect(Collectors.toSet());
                     settle(
@@ -189,7 +187,7 @@ public final class RestoreMutations {
                 }));
     }
 
-    /** Changes only where listed segments are stored. No copy becomes garbage. */
+    /** Updates the archive copy and the eviction flag of listed segments. No copy becomes garbage. */
     public static Mutation relocate(List<SegmentInfo> moved, Archiving archiving, long garbageNotBefore) {
         Map<Long, SegmentInfo> bySeq = moved.stream().collect(Collectors.toMap(SegmentInfo::seq, segment -> segment));
         return restoring(
@@ -221,7 +219,7 @@ public final class RestoreMutations {
         }
     }
 
-    /** Empties the slot of the pending copy, and adds the copies that no segment has to the garbage. */
+    /** Forgets the copy in progress, and adds the copies that no segment uses to the garbage. */
     private static void settleArchive(Archiving archiving, long notBefore, StreamMetadata.Draft next) {
         adoptPolicy(archiving, next);
         Set<String> listed = new TreeSet<>();
@@ -237,7 +235,7 @@ public final class RestoreMutations {
         }
     }
 
-    /** The stream's {@code info} may have been overwritten since the backup. */
+    /** Clears the progress of archiving, because the stream's {@code info} object may have changed since the backup. */
     private static void resetProgress(ArchiveRecord.Builder archive) {
         archive.clearInfoDigest()
                 .clearCursorsDigest()
@@ -283,7 +281,8 @@ public final class RestoreMutations {
     }
 
     /**
-     * Returns an offset that no cursor which is newer than the stream's last restored backup can have started before.
+     * Returns the end of the ended segments in the backup from which the stream was last restored, if any. A cursor
+     * that was created at the tail after that backup cannot have started before this offset.
      */
     public static OptionalLong backupEnd(StreamMetadata stream) {
         return stream.stored().hasBackupEnd() ? OptionalLong.of(stream.stored().getBackupEnd()) : OptionalLong.empty();
@@ -327,9 +326,7 @@ public final class RestoreMutations {
                 }));
     }
 
-    /**
-     * Records that a held stream has given the offsets from {@code offset} on to other records than before the restore.
-     */
+    /** Records that the offsets of a held stream from {@code offset} on have other records than before the restore. */
     public static Mutation markShortened(long offset) {
         return restoring(
                 "mark-shortened",

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *     stream without event times
  * @param lineage whether the ledger is the writer's, or replaces one or more segments
  * @param copy the id of the segment's copy in the archive, or null
- * @param evicted whether the ledger is garbage or deleted, so that its id only identifies the content. An evicted
- *     segment has a copy, unless it is lost or truncated.
+ * @param evicted whether the ledger has been given up for deletion; {@code ledger} then only identifies the content.
+ *     The records are read from {@code copy}, which is null only if the segment is lost or truncated.
  * @hidden
  */
 @Internal
@@ -161,7 +161,7 @@ public record SegmentInfo(
                 content.maxTxid(),
                 createdMillis,
                 closedMillis,
-                // A later pass must still know that the writer may have unresolved appends.
+                // Keeps later compactions from merging away the epoch end by which a fenced writer resolves appends.
                 closedByRecovery && copyLineage.compacted(),
                 appendedByMillis,
                 content.controlBytes(),
@@ -176,12 +176,12 @@ public record SegmentInfo(
         return with(end, appendedByMillis, lineage, copy, evicted);
     }
 
-    /** Returns this segment with the same content in other places. */
+    /** Returns this segment with another archive copy and eviction flag. Its content stays the same. */
     public SegmentInfo storedIn(@Nullable String nextCopy, boolean nextEvicted) {
         return with(endOffset, appendedByMillis, lineage, nextCopy, nextEvicted);
     }
 
-    /** Returns whether this segment keeps a ledger from being deleted. */
+    /** Returns whether this segment is stored in the ledger {@code other}, which must then not be deleted. */
     public boolean uses(LedgerId other) {
         return !evicted && ledger.equals(other);
     }
@@ -248,12 +248,12 @@ public record SegmentInfo(
                 evicted);
     }
 
-    /** Returns whether the ledger is that of a fenced writer, which may still try to append. */
+    /** Returns whether a fenced writer may still try to append to the ledger. A compacted ledger has no such writer. */
     public boolean hasFencedWriter() {
         return closedByRecovery && !lineage.compacted();
     }
 
-    /** Returns the first of the segment numbers that this segment stands for. */
+    /** Returns the number of the first segment that was merged into this one, or {@code seq} if there was no merge. */
     public long firstSeq() {
         return lineage.isMerged() ? lineage.firstSeq() : seq;
     }
@@ -285,10 +285,7 @@ public record SegmentInfo(
      * @hidden
      */
     public enum State {
-        /**
-         * The segment is prepared for the next roll. It can contain records only if the writer has finished all earlier
-         * segments.
-         */
+        /** Prepared for the next roll. It can contain records only if the writer has finished all earlier segments. */
         NEXT,
         /** The segment is being written, or was left open by an owner that crashed. */
         OPEN,

@@ -31,9 +31,7 @@ final class StreamShard {
     // Maximum number of requests that wait for one stream.
     private static final int WAITING_MAX = 10_000;
 
-    /**
-     * For how long after its acquisition a stream yields to others, and how long each of its responses is then held.
-     */
+    /** For how long after a takeover the responses to a stream's appends may be delayed; see yieldsToBacklog(). */
     private static final long YIELD_PERIOD_NANOS = 15_000_000_000L;
 
     private static final long HOLD_NANOS = 900_000_000;
@@ -72,7 +70,7 @@ final class StreamShard {
         return result;
     }
 
-    /** Makes the caller the leader of a stream, after the requests in flight. The target must have an id. */
+    /** Fences the stream's writer after the requests in flight, and makes the client the leader. Needs a stream id. */
     Promise<Takeover> takeOver(Target target, long expectedEpoch) {
         Promise<Takeover> result = loop.promise();
         loop.run(() -> takeOver(target, expectedEpoch, result));
@@ -87,7 +85,7 @@ final class StreamShard {
                 && existing.writer != null
                 && existing.writer.stream().value() == target.id()
                 && existing.writer.epoch() > expectedEpoch) {
-            // Releasing the stream would let other clients raise the epoch again before the retry.
+            // Reject without releasing the stream, or other clients could raise the epoch again before the retry.
             long epoch = existing.writer.epoch();
             result.completeExceptionally(Leadership.staleTakeover(target.name(), epoch, expectedEpoch));
         } else if (existing == null || existing.writer != null) {
@@ -98,7 +96,7 @@ final class StreamShard {
         } else if (existing.waiters.size() == WAITING_MAX) {
             result.completeExceptionally(budget.reject(target.name()));
         } else {
-            // A new task lets the other waiters use the writer first.
+            // Retry in a new task of the loop, so that the other waiting requests use the writer before it is fenced.
             existing.waiters.add(() -> loop.execute(() -> takeOver(target, expectedEpoch, result)));
         }
     }
@@ -151,15 +149,18 @@ final class StreamShard {
         }
     }
 
-    /** Returns whether a request has joined an acquisition that did not wait for the owner which the request presumes dead. */
+    /**
+     * Returns whether the refusal only redirects to a proxy that this request presumes dead, because the request joined
+     * an acquisition that did not wait for that proxy. The request must then start again.
+     */
     private static boolean wouldHaveWaited(Target target, OwnedStream joined, Throwable refusal) {
         String dead = target.deadProxy();
         return !dead.isEmpty() && !dead.equals(joined.deadProxy) && dead.equals(Redirects.redirectTarget(refusal));
     }
 
     /**
-     * After a proxy has failed, the clients of the first streams to be recovered would use up the processors, while the
-     * other streams still wait. So the responses to their later appends are held briefly, until the backlog has gone.
+     * Returns whether to delay the response to an append. After a proxy has failed, the clients of the first recovered
+     * streams would otherwise use up the CPU while the other streams still wait for their recovery.
      */
     private boolean yieldsToBacklog(OwnedStream owned, StreamWriter writer) {
         // A stream in its first epoch is new, and has not been taken over.
@@ -218,8 +219,8 @@ final class StreamShard {
     }
 
     /**
-     * Resolves the name to find out whether the request or the cached writer is out of date. Later requests for the
-     * same stream wait behind this one, so that they keep their order.
+     * Resolves the name again, to find out whether the stream id of the request or of the cached writer is outdated.
+     * Later requests for the same stream wait behind this request, so that they keep their order.
      */
     private void recheck(StreamTask<?> request, OwnedStream cached) {
         Target target = request.target();

@@ -27,20 +27,20 @@ import java.util.stream.Stream;
  */
 public final class StreamTransfers {
     /**
-     * How many streams a drain hands over at a time. A stream accepts no appends during its hand-over, so the number is
-     * small to keep each hand-over short. It grows with the number of streams, so that a shutdown can finish in time.
+     * The minimum number of concurrent hand-overs in a drain. A stream accepts no appends during its hand-over, so the
+     * number is small to keep each short. It grows with the number of streams, so that a shutdown can finish in time.
      */
     private static final int DRAIN_PARALLELISM_MIN = 8;
 
     private static final int DRAIN_PARALLELISM_MAX = 64;
     private static final int STREAMS_PER_PARALLEL_DRAIN = 20;
 
-    /** How long an offer is repeated while a writer that has given up is still releasing its stream. */
+    /** After a cut-off, how long to repeat the offer of a stream that this proxy's writer is still releasing. */
     private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration RELEASE_BACKOFF = Duration.ofMillis(100);
 
-    /** How long an offer waits behind other recoveries before it is accepted in advance. */
+    /** How long an offer waits behind other recoveries before this proxy accepts it without having the stream open. */
     private static final Duration BACKLOG_WAIT_MAX = Duration.ofSeconds(1);
 
     private final OwnershipContext context;
@@ -72,7 +72,7 @@ public final class StreamTransfers {
                 throw Refusals.draining();
             }
             // The id of the stream selects its loop.
-            // The id of an offered stream may be outdated. The offer then fails, and its sender opens the stream.
+            // An offer uses a cached id. If that is outdated, the offer fails and the offering proxy opens the stream.
             CompletableFuture<StreamId> lookup = handedOver
                     ? context.namespace().open(name).thenApply(LogStream::id)
                     : context.namespace().cache().recentId(name);
@@ -105,7 +105,7 @@ public final class StreamTransfers {
         Promise<Void> taken = settled.thenCompose(
                 done -> offered ? take(table, target, true) : onTaken(stream, handedOver, table.loop()));
         if (!handedOver && table.hasBacklog()) {
-            // If the offer timed out, its sender would avoid this proxy, and compete with it for all queued streams.
+            // Accept early: after a timeout, the sender would avoid this proxy and compete for all queued streams.
             table.loop().schedule(BACKLOG_WAIT_MAX.toNanos(), () -> taken.complete(null));
         }
         return taken;
@@ -170,9 +170,9 @@ public final class StreamTransfers {
     }
 
     /**
-     * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that is idle, or that no proxy accepts,
-     * is released. A stream that is being opened is handed over once it is open; the returned promise does not wait for
-     * such streams.
+     * Hands all streams to other proxies, and declines new streams until {@link #resume}. A stream that is idle, or
+     * that no proxy accepts, is released. A stream that is being opened is handed over once it is open; the returned
+     * promise does not wait for such streams.
      */
     public Promise<Void> drain() {
         return run(() -> {
@@ -201,7 +201,7 @@ public final class StreamTransfers {
         placement.prepareMovesWith(preparation);
     }
 
-    /** Prepares for a move of all streams that lasts until this proxy has stopped. Completes on any thread. */
+    /** Runs the {@link MovePreparation} for all streams before a shutdown. Completes on any thread. */
     public CompletableFuture<Void> prepareStop() {
         return placement.prepareMove(null, new CompletableFuture<Void>());
     }
@@ -216,7 +216,10 @@ public final class StreamTransfers {
         return Async.on(table.loop(), () -> table.giveUp(entry.stream(), placement.othersFor(entry.stream().name)));
     }
 
-    /** Starts or ends a drain that needs no bookies, and is independent of {@link #drain} and {@link #resume}. */
+    /**
+     * Starts or ends a <em>cut-off</em>: a drain because this proxy cannot reach the bookies. It needs no bookies, and
+     * is independent of {@link #drain} and {@link #resume}.
+     */
     Promise<Void> setCutOff(boolean next) {
         return run(() -> {
             cutOff = next;
@@ -233,7 +236,7 @@ public final class StreamTransfers {
         });
     }
 
-    /** Readers may not see the last acknowledged records until another proxy has recovered the stream. */
+    /** Offers a stream to other proxies, because readers may not see its last records until it has been recovered. */
     private Promise<String> offerOnceReleased(String name, Deadline deadline) {
         return placement
                 .offer(name, placement.othersFor(name), true, loop)
@@ -263,7 +266,7 @@ public final class StreamTransfers {
         return context.self();
     }
 
-    /** Reads the list of the proxies that are offered streams now, without waiting for the watch. */
+    /** Rereads the list of proxies to which streams can be offered, without waiting for the watch to fire. */
     public void refreshProxies() {
         placement.refresh();
     }
@@ -279,7 +282,7 @@ public final class StreamTransfers {
     }
 
     /**
-     * Adds a component that owns streams without this service. Must be called on the main loop.
+     * Adds a component that must react to drains, such as one that owns streams itself. Call it on the main loop.
      *
      * @param participant called on the main loop after {@link #isDraining} may have changed; a drain waits for the
      *     returned promise
@@ -304,7 +307,7 @@ public final class StreamTransfers {
         });
     }
 
-    /** Runs a sequence on the main loop, and unwraps its failure. */
+    /** Runs asynchronous steps on the main loop, and unwraps their failure. */
     private Promise<Void> run(Supplier<Promise<Void>> sequence) {
         return loop.adopt(Async.on(loop, sequence));
     }

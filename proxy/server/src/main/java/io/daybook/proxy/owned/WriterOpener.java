@@ -18,8 +18,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
 /**
- * Opens the writers of a proxy, and waits for owners that may soon be gone. Only some streams are recovered at a time. Otherwise the
- * thousands of streams of a failed proxy would all finish last, and would delay challenges and group streams.
+ * Opens the writers of a proxy, and waits for owners that may soon be gone. Permits limit the concurrent recoveries.
+ * Otherwise the thousands of streams of a failed proxy would all finish late, and would delay this proxy's responses to
+ * liveness challenges and the recovery of consumer groups.
  *
  * <p>Thread safety: thread-safe. Promises complete on the caller's loop.
  */
@@ -27,7 +28,7 @@ final class WriterOpener {
     /** How long to wait for an owner that is a direct client and not a proxy. Such a writer may finish soon. */
     private static final Duration DIRECT_OWNER_TIMEOUT = Duration.ofSeconds(5);
 
-    /** How long to wait for an unreachable proxy. One that cannot be evicted owns its streams until its session expires. */
+    /** How long to wait for an unreachable proxy. Unless it is evicted, it owns streams until its session expires. */
     private static final Duration DEAD_OWNER_TIMEOUT = Duration.ofSeconds(30);
 
     private static final int PARALLELISM = 64;
@@ -52,10 +53,10 @@ final class WriterOpener {
     }
 
     /**
-     * Opens a writer. If a live proxy owns the stream, fails without waiting for it, so that the client can be redirected. Waits
-     * for any other owner to release the stream.
+     * Opens a writer. If a live proxy owns the stream, fails without waiting, so that the client can be redirected.
+     * Waits for any other owner to release the stream.
      *
-     * @param claim is called when the stream's turn has come
+     * @param claim evaluated only when an attempt starts, because appends may arrive during the wait for a permit
      * @param deadProxy the URL of a proxy that is presumed dead, or the empty string
      */
     Promise<StreamWriter> open(LogStream stream, Supplier<WriterClaim> claim, String deadProxy, Loop loop) {
@@ -75,14 +76,12 @@ final class WriterOpener {
         });
     }
 
-    /**
-     * Returns whether more streams are being opened than there are permits. Those that wait for a server do not count.
-     */
+    /** Returns whether more streams are being opened than there are permits, ignoring those that wait for a server. */
     boolean hasBacklog() {
         return unfinished.get() > PARALLELISM;
     }
 
-    /** Fails with Owned as soon as the owner responds, or another process has acquired the stream. */
+    /** Retries while {@code dead} owns the stream. Fails with Owned if it responds, is replaced, or time runs out. */
     private Promise<StreamWriter> openAfter(
             StreamOwner dead, StreamId stream, Supplier<Promise<StreamWriter>> attempt, Deadline deadline, Loop loop) {
         return loop.<Boolean>adopt(waits.await(stream, dead))

@@ -98,7 +98,7 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
         return problems;
     }
 
-    /** Returns null for a duty of a later release. */
+    /** Converts a janitor's duty. Returns null for a duty that only a later release knows. */
     private static @Nullable Work work(Duty duty) {
         return switch (duty) {
             case DUTY_RECOVERY -> Work.RECOVERY;
@@ -110,7 +110,7 @@ public record NamespaceSurvey(String streamRoot) implements NamespaceSource {
         };
     }
 
-    /** A proxy that has crashed and restarted is registered twice until its old session expires. */
+    /** Returns the newest registration per URL. A crashed proxy stays registered until its old session expires. */
     private static List<RegisteredProxy> proxies(List<Instances.Registered> instances) {
         return instances.stream()
                 .filter(instance -> instance.address().matches("https?://.*"))

@@ -257,8 +257,8 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /**
-     * Returns why load balancers should choose another proxy, or null. The loss of ZooKeeper is no reason: it affects
-     * all proxies together, and they still serve the writers and readers that are open.
+     * Returns why load balancers should choose another proxy, or null. A ZooKeeper outage is not such a reason: it
+     * affects all proxies together, and they still serve the writers and readers that are open.
      */
     private @Nullable String whyNotReady() {
         if (stopping) {
@@ -278,7 +278,7 @@ public final class ProxyServer implements AutoCloseable {
         grpc.reportHealth(whyNotReady() == null);
     }
 
-    /** Returns the metrics of the proxy and of its writers and readers. They are empty until it serves. */
+    /** Returns the metrics of the proxy and of its writers and readers. They are empty before {@link #begin}. */
     public Metrics metrics() {
         ProxyComponents current = serving;
         return current == null ? new Metrics() : current.namespace().metrics();
@@ -310,7 +310,7 @@ public final class ProxyServer implements AutoCloseable {
     public void close() {
         ProxyComponents active = serving;
         if (active != null) {
-            // This precedes the change of health, so that other clients do not notice the wait.
+            // Wait for producers with acks=0 while still reporting healthy, so that other clients are not affected.
             active.owned()
                     .transfers()
                     .prepareStop()

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A cursor that this proxy holds for a client. A move fails with Unavailable if the proxy is cut off from the bookies, or cannot yet read
- * up to a valid offset, so that the client retries it. Thread-safe.
+ * Wraps a cursor that this proxy holds for a client. A commit or reset fails with Unavailable, so that the client
+ * retries, if the proxy is cut off from the bookies or cannot yet read up to a valid offset. Thread-safe.
  */
 record CheckedCursor(StreamCursor held, LogStream stream, EndOffsets ends, ReadGate gate) implements StreamCursor {
     @Override

@@ -164,8 +164,8 @@ public final class CursorOperations {
     }
 
     /**
-     * Fails unless the stream has reached {@code offset}. If a cursor were beyond the tail, a consumer could not read
-     * from it at first, and would later skip the records before it.
+     * Fails unless the stream has reached {@code offset}. If a cursor were beyond the tail, its consumer would fail at
+     * first, and would later skip the records between the present tail and the cursor.
      */
     private CompletableFuture<Void> requireReached(LogStream stream, long offset, Cleanup cleanup) {
         return cache.describeConfirmed(stream.id()).thenApply(StreamInfo::tail).thenCompose(tail -> {

@@ -40,7 +40,7 @@ final class Dispatcher {
                 cleanup -> requests.open(stream.name(), stream.idOrZero()).thenCompose(body));
     }
 
-    /** Runs an operation. For {@code name}, see {@link Caller#authorize}. */
+    /** Runs an operation. {@code name} is the stream or prefix that is passed to {@link Caller#authorize}. */
     <T> CompletableFuture<T> run(
             Caller caller, Action action, String name, Function<Cleanup, CompletableFuture<T>> body) {
         CompletableFuture<T> result = new CompletableFuture<>();
@@ -60,8 +60,8 @@ final class Dispatcher {
     }
 
     /**
-     * Unwraps a failure. If a closed loop has rejected a task, the proxy is shutting down, so the failure is reported
-     * as Unavailable. So is a failure of the metadata store.
+     * Unwraps a failure. Converts to Unavailable a failure of the metadata store, and the rejection of a task by a
+     * closed loop, which means that the proxy is shutting down.
      */
     static Throwable normalize(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);

@@ -22,12 +22,12 @@ import java.util.function.Supplier;
  */
 public final class LiveReader implements AutoCloseable {
     private final LogStream stream;
-    // After an outage, the cache can be older than the metadata that the reader has used.
+    // Bypasses the cache, which after an outage can be older than the metadata that the reader has used.
     private final Supplier<CompletableFuture<StreamInfo>> describeUncached;
     private final StreamReader reader;
     private final int recordsMax;
     private final long bytesMax;
-    // Compaction can move the end of a read to the tail, but not beyond this offset.
+    // The limit for "until", which grows if compaction has replaced records of the read with later ones.
     private final long untilMax;
     private volatile long until;
     private volatile boolean skippedOffsets;
@@ -51,14 +51,15 @@ public final class LiveReader implements AutoCloseable {
     }
 
     /**
-     * Completes with this reader. A search for {@code start} may have skipped holes that are newer than the given tail.
+     * Extends the read if the search for {@code start} may have skipped holes, because the records that replaced the
+     * removed ones can lie beyond the initial tail. Completes with this reader.
      */
     CompletableFuture<LiveReader> afterSeek(StartPosition start) {
         if (until == untilMax || !CompactionState.canSkipHoles(start)) {
             return CompletableFuture.completedFuture(this);
         }
-        // The search has used the cache, so the cache knows of any holes. Other streams stay readable without the
-        // metadata store.
+        // The search has used the cache, so the cache knows of any holes. Checking it first keeps streams without
+        // compaction readable while the metadata store is down.
         return stream.describe()
                 .thenCompose(info -> info.compaction() == null
                         ? CompletableFuture.completedFuture(this)

@@ -34,13 +34,14 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Memory is reserved before the stream reader is opened, and before records are added to the page. The reader waits
  * for memory only for the first records of the page. After that, it ends the page early if more records would make
- * memory scarce. No memory is held while waiting for new records.
+ * memory scarce. No memory is held while waiting for new records. An <em>archive turn</em> is a permit to hold memory
+ * while waiting for the archive; see {@link SharedTails#newArchiveTurn}.
  */
 final class PageReader {
     /** How long to wait for records that are known to exist. */
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
-    /** The least time for a download, so that a turn that arrives just before the timeout is not wasted. */
+    /** The minimum time for a download, so that an archive turn granted just before the timeout is not wasted. */
     private static final Duration ARCHIVE_TURN_MIN = Duration.ofSeconds(10);
 
     private static final Duration ARCHIVE_WAIT_STEP = Duration.ofSeconds(1);
@@ -50,7 +51,7 @@ final class PageReader {
     private static final int NEAR_TAIL_RECORDS = 100;
     private static final long HISTORY_READ_BYTES = 128 << 10;
 
-    /** The size of a page while other clients wait for their turn. It is what a reader prefetches. */
+    /** The size of a page while other reads of history wait for a permit. It equals what a reader prefetches. */
     private static final int CONTENDED_PAGE_BYTES = 1 << 20;
 
     private final LogStream stream;
@@ -62,7 +63,7 @@ final class PageReader {
     private final ConcurrencyLimit replays;
     private final Loop loop;
     private final Cleanup cleanup;
-    // The offset at which the read must start again with a turn, or -1.
+    // The offset at which the read must start again once it has an archive turn, or -1.
     private volatile long restartOffset = -1;
 
     PageReader(
@@ -148,14 +149,14 @@ final class PageReader {
         });
     }
 
-    /** Rejects the same options as a reader would. */
+    /** Returns an empty page at the tail. Like a reader, it fails if the query does not accept the stream's holes. */
     private CompletableFuture<Page> emptyPage(View view) {
         return view.mayHaveHoles() && !query.options().skipped().contains(Gap.Reason.REMOVED)
                 ? CompletableFuture.failedFuture(CompactionState.holesNotAccepted(stream.name()))
                 : CompletableFuture.completedFuture(new Page(stream.id(), Records.NONE, view.tail(), view.tail()));
     }
 
-    /** An empty poll needs neither a reader nor memory. */
+    /** Returns whether the query starts at the tail. Its page is then empty, and needs neither a reader nor memory. */
     private boolean startsAtTail(View view) {
         StartPosition from = query.from();
         return from.kind() == StartPosition.Kind.TAIL
@@ -167,7 +168,7 @@ final class PageReader {
         // Readers of the newest records are counted apart from those that replay the same stream.
         boolean nearTail = startsNearTail(view);
         long client = 2 * stream.id().value() + (nearTail ? 1 : 0);
-        // A read of history counts before it starts, because it may never get its memory.
+        // Count a read of history before it starts, because it may time out waiting for memory.
         long estimate = nearTail ? 0 : HISTORY_READ_BYTES;
         boolean light = demand.add(client, estimate);
         readerMemory.expedite(light);
@@ -188,8 +189,8 @@ final class PageReader {
     }
 
     /**
-     * The offset of a position such as a cursor is unknown at first, so a read may find that it must start again with a
-     * turn. It then starts at that offset, and does not repeat a search.
+     * Reads a page, with an archive turn if it starts in an evicted segment. The offset of a position such as a cursor
+     * is unknown at first, so the read may have to restart with a turn. It restarts at the offset that it has found.
      */
     private CompletableFuture<Page> readPage(View view, int bytesMax) {
         Deadline deadline = Deadline.after(loop.clock(), READ_TIMEOUT);
@@ -332,8 +333,8 @@ final class PageReader {
         }
 
         /**
-         * Stops waiting for the archive early if the page has records, or if other reads need the memory and no turn is
-         * free.
+         * Waits for records from the archive. Stops early if the page already has records, or if other reads wait for
+         * memory and no archive turn is free. In the second case, {@link #readPage} restarts the read.
          */
         private CompletableFuture<Records> readEvicted(int limit, long bytes) {
             return reader.next(limit, bytes, ARCHIVE_WAIT_STEP).thenCompose(chunk -> {

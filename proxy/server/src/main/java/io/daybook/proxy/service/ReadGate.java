@@ -11,12 +11,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Fails all reads and commits with Unavailable while this proxy is cut off from the bookies, so that clients use another. Thread-safe. */
+/**
+ * Fails reads and cursor commits with Unavailable while this proxy is cut off from the bookies, so that clients use
+ * another proxy. Thread-safe.
+ */
 final class ReadGate {
     private final ProxyComponents serving;
     private final StreamTransfers transfers;
 
-    /** The requests in flight, each with its outcome if it is failed. */
+    /** The requests in flight, each with the outcome to report if a cut-off interrupts it. */
     private final Map<CompletableFuture<?>, Outcome> inFlight = Collections.synchronizedMap(new LinkedHashMap<>());
 
     ReadGate(ProxyComponents serving) {

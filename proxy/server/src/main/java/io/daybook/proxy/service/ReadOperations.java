@@ -37,8 +37,8 @@ public final class ReadOperations {
     private final Dispatcher dispatcher;
 
     /**
-     * Lets one client per loop read a page of history. More would not be served any faster, but their reads would queue
-     * in the loops and at the bookies, in front of the requests of all other clients.
+     * Limits the concurrent reads of history to one per loop. More would not be served any faster, but would queue in
+     * the loops and at the bookies, in front of the requests of all other clients.
      */
     private final ConcurrencyLimit replays;
 
@@ -109,16 +109,16 @@ public final class ReadOperations {
     }
 
     /**
-     * Returns a stream that the adapter has authorized and identified itself, such as a partition. Its reads share this
-     * proxy's cache.
+     * Returns a handle that reads through this proxy's cache. The adapter must already have authorized the client and
+     * found the stream's id, as it does for a Kafka partition.
      */
     public LogStream stream(StreamRef stream) {
         return metadata.stream(stream.name(), stream.id().orElseThrow());
     }
 
     /**
-     * Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable until a restore has
-     * confirmed that name.
+     * Describes a {@link #stream} for a client that knows only its name. Fails with Unavailable while a restore has not
+     * confirmed that the name belongs to this stream.
      */
     public CompletableFuture<StreamInfo> describe(LogStream stream) {
         return metadata.describeConfirmed(stream.id());
@@ -129,7 +129,7 @@ public final class ReadOperations {
         return serving.tails().follow(stream, offset, options, memory);
     }
 
-    /** Returns the current head and tail of the stream of such a follower. */
+    /** Returns the current head and tail of the stream that {@code follower} reads. */
     public SharedTails.Progress progress(StreamReader follower) {
         return SharedTails.progress(follower);
     }
@@ -176,7 +176,7 @@ public final class ReadOperations {
     private <T> CompletableFuture<T> startAt(
             StreamRef stream, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return gate.run(() -> view(stream).thenCompose(view -> {
-            // A client may have just looked the id up, so only a token ties an offset to its stream.
+            // Without a token, the position may be meant for a stream that had this name before a restore.
             if (ContestedName.needsConfirmation(from)) {
                 view.checkNameConfirmed();
             }

@@ -11,16 +11,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Checks the end of a stream before a read rejects its position as beyond the tail, because a consumer then gives that
- * position up.
+ * Confirms the end of a stream before a read rejects its start position as beyond the tail. The tail that this proxy
+ * sees can be outdated, and a consumer would give up a valid position.
  *
  * <p>Thread safety: thread-safe.
  */
 record StartPositionCheck(EndOffsets ends) {
 
     /**
-     * Runs a read that starts at {@code from}. If the read rejects a valid position, it is repeated once with a newer view,
-     * and then fails with Unavailable.
+     * Runs a read that starts at {@code from}. If it rejects a valid position, it is repeated once with a newer view. A
+     * second rejection fails with Unavailable.
      */
     <T> CompletableFuture<T> run(View view, StartPosition from, Function<View, CompletableFuture<T>> read) {
         return read.apply(view)
@@ -40,7 +40,7 @@ record StartPositionCheck(EndOffsets ends) {
     }
 
     private static boolean rejects(Throwable failure, StartPosition from) {
-        // A read fails with the same exception if only its minimum offset is beyond the tail.
+        // The same exception also reports that only the query's minOffset is beyond the tail, so compare the offsets.
         return TailWait.isBeyondTail(failure, from)
                 && from.value() > ((StreamException.OffsetBeyondTail) Futures.cause(failure)).actual();
     }

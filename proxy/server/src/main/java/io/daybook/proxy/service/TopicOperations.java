@@ -41,12 +41,12 @@ public final class TopicOperations {
         return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> defaults());
     }
 
-    /** See {@link Topics#permitsCompaction}. */
+    /** Checks whether a topic that gets the cleanup policy {@code compact} from now on is compacted. */
     public CompletableFuture<Boolean> permitsCompaction(Caller caller) {
         return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> topics().permitsCompaction());
     }
 
-    /** See {@link Topics#archiveSupport}. */
+    /** Checks whether topics can be archived. */
     public CompletableFuture<ArchiveSupport> archiveSupport(Caller caller) {
         return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> topics().archiveSupport());
     }
@@ -63,8 +63,8 @@ public final class TopicOperations {
     /**
      * Creates a missing topic that a client has used, with the default configuration.
      *
-     * <p>Fails with NotFound during a restore. The topic may then exist under another name, and an empty one would
-     * reuse its offsets and replace those of its consumer groups.
+     * <p>Fails with NotFound during a restore, because the topic may then exist under another name. A new, empty topic
+     * would reuse the restored topic's offsets, and replace the committed offsets of its consumer groups.
      */
     public CompletableFuture<TopicInfo> create(Caller caller, String name, int partitions) {
         return dispatcher.run(

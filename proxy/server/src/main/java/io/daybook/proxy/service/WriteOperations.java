@@ -139,7 +139,10 @@ public final class WriteOperations {
         return dispatcher.run(caller, action, stream, cleanup -> router.route(caller, stream, 0, true, local, remote));
     }
 
-    /** Returns the requests that {@link EndOffsets} shares among clients, whose permissions are already checked. */
+    /**
+     * Returns the calls with which {@link EndOffsets} queries the owners of streams. Several clients share each call,
+     * and their permissions have already been checked, so the calls are unrestricted.
+     */
     EndOffsets.Owners owners() {
         Caller shared = Caller.unrestricted("end-offsets");
         return new EndOffsets.Owners() {
@@ -211,7 +214,7 @@ public final class WriteOperations {
     }
 
     /**
-     * Fences the current writer of a stream, and makes the caller its leader.
+     * Fences the current writer of a stream, and makes the caller the <em>leader</em>: the only client that may append.
      *
      * @param expectedEpoch the stream's epoch; otherwise the request fails with ConditionFailed and that epoch
      */
@@ -223,7 +226,7 @@ public final class WriteOperations {
                 cleanup -> owned.takeOver(new Target(stream.name(), stream.idOrZero(), ""), expectedEpoch));
     }
 
-    /** Executes a command unless its fence or writer is outdated, and returns the tail. */
+    /** Executes a command and returns the tail. Fails if its fencing token is outdated or its writer was replaced. */
     public CompletableFuture<Long> execute(Caller caller, StreamRef stream, WriterCommand command) {
         Action action = switch (command.kind()) {
             case BARRIER, RESIGN -> Action.FENCE;
@@ -239,7 +242,7 @@ public final class WriteOperations {
                         : identify(stream).thenCompose(found -> route(caller, found, command)));
     }
 
-    /** Looks a name up. A writer without a segment can seal or truncate without noticing that it has lost the name. */
+    /** Looks a name up, since a rename fences only open segments: a writer without one may have an outdated name. */
     private CompletableFuture<StreamRef> identify(StreamRef stream) {
         return owned.identify(new Target(stream.name(), stream.idOrZero(), ""), 0)
                 .thenApply(found -> StreamRef.of(found.name(), new StreamId(found.id())));
