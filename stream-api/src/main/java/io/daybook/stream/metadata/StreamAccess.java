@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The admission table, which says what may be done with a stream in each of its conditions. An active stream is in none
- * of them, and admits everything. All methods are pure.
+ * Decides whether an operation is allowed, refused or skipped, given the conditions that a stream is in, such as sealed
+ * or being deleted. An active stream is in no condition, and allows every operation. All methods are pure.
  *
  * @hidden
  */
@@ -26,11 +26,11 @@ public final class StreamAccess {
     enum Condition {
         SEALED,
         DELETING,
-        /** It was restored from a backup, and may lack segments until the restore has reconciled it with the bookies. */
+        /** Restored from a backup, and may lack segments until the restore has reconciled it with the bookies. */
         HELD,
-        /** See {@link ContestedName}. */
+        /** Restored from a backup after which another stream had taken its name; see {@link ContestedName}. */
         CONTESTED,
-        /** A later release has restricted its writers in a way that this one does not implement. */
+        /** A later release has marked the stream as requiring a writer feature that this release lacks. */
         UNSUPPORTED;
 
         private boolean appliesTo(StreamMetadata stream) {
@@ -45,18 +45,18 @@ public final class StreamAccess {
     }
 
     /**
-     * The rows of the table. Each lists the conditions that refuse the operation, of which the first that applies is
-     * reported, and then those in which the operation does nothing, because its process will plan it again.
+     * Each operation has two lists of conditions. The first list refuses the operation, and its first match is
+     * reported. The second list makes the operation a no-op, because the caller will plan the work again later.
      */
     public enum Operation {
         OPEN_WRITER(List.of(CONTESTED, SEALED, DELETING, HELD, UNSUPPORTED), List.of()),
 
-        /** The write of a new epoch. A claim treats a held stream as one that another claim has won, and starts again. */
+        /** The write of a new ownership epoch. On a held stream, the claim itself fails as if it had lost a race. */
         CLAIM(List.of(SEALED, DELETING), List.of()),
 
         /**
-         * A request that may be meant for another stream of the same name, such as a read from an offset or a
-         * truncation. The reconciliation of a held stream may still find that its name is contested.
+         * A request, such as a read from an offset or a truncation, that may be meant for another stream of the same
+         * name. A held stream refuses it too, because the restore may still find that the name is contested.
          */
         USE_BY_NAME(List.of(CONTESTED, HELD), List.of()),
 
@@ -66,16 +66,16 @@ public final class StreamAccess {
         /** A query of the tail, or the resolution of a position. */
         READ(List.of(DELETING), List.of()),
 
-        /** The open segment of a held stream may have ended after the backup, and its successors would be discarded. */
+        /** Refused while held: the open segment may have ended after the backup, and later segments would be lost. */
         FORCE_CLOSE(List.of(CONTESTED, HELD, DELETING), List.of()),
 
-        /** A change that is valid whichever segments a reconciliation finds. */
+        /** A change that is safe even on a held stream, because it stays valid whichever segments the restore finds. */
         UPDATE(List.of(DELETING), List.of()),
 
         /** Background work that depends on the list of segments, such as retention, compaction and archiving. */
         MAINTAIN(List.of(DELETING), List.of(HELD)),
 
-        /** Recovers the segments of a writer that is gone, or starts a replacement. Both need the writer's features. */
+        /** Recovers the segments of a writer that is gone, or starts a rewrite. Both need the writer features. */
         WRITE_SEGMENTS(List.of(DELETING), List.of(HELD, UNSUPPORTED)),
 
         /** The bookkeeping of garbage, which continues until a deleted stream is purged. */
@@ -109,7 +109,7 @@ public final class StreamAccess {
         }
     }
 
-    /** Returns whether an operation must do nothing for now, and succeed. */
+    /** Returns whether the operation must succeed without doing anything for now. */
     public static boolean isSkipped(StreamMetadata stream, Operation operation) {
         return firstThatApplies(operation.skippedIn, stream) != null;
     }

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Reads and changes the metadata of one stream, with retries. A version conflict is retried immediately; an unavailable
  * store or a lost response is retried with backoff.
  *
- * <p>After a lost response, the metadata is read back, and {@link Mutation#done} decides whether the write was applied
- * (R7).
+ * <p>After a lost response, the metadata is read back, and {@link Mutation#done} decides whether the write was applied.
  *
  * <p>A change starts from the cached metadata, so it costs one write and no read unless another process has changed the
  * stream. Compare-and-set makes a stale cache harmless. A change is rejected, or found to be already applied, only on
@@ -44,9 +43,7 @@ public final class StreamMetadataHandle {
     private @Nullable Versioned<StreamMetadata> cachedMetadata;
     private long cachedSession;
 
-    /**
-     * Replaces the metadata if it has the expected version, with the contract of {@link StreamMetadataStore#replace}.
-     */
+    /** Replaces the metadata if it has the expected version, as {@link StreamMetadataStore#replace} does. */
     public interface ConditionalWrite {
         Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion);
     }
@@ -55,9 +52,7 @@ public final class StreamMetadataHandle {
         this(store, stream, (next, version) -> store.replace(next, version, loop), loop);
     }
 
-    /**
-     * Creates an instance that writes through {@code conditionalWrite}, which may add operations to the transaction.
-     */
+    /** Creates a handle that writes through {@code conditionalWrite}, which may add operations to the transaction. */
     public StreamMetadataHandle(
             StreamMetadataStore store, StreamId stream, ConditionalWrite conditionalWrite, Loop loop) {
         this.conditionalWrite = conditionalWrite;
@@ -126,7 +121,6 @@ public final class StreamMetadataHandle {
         return loop.adopt(store.awaitEvents(ageMax, IsolatedLoop.unwrap(loop)));
     }
 
-    /** Returns the store of this handle. */
     public StreamMetadataStore store() {
         return store;
     }
@@ -180,7 +174,7 @@ public final class StreamMetadataHandle {
         });
     }
 
-    /** Another operation may have cached a newer version during the read. */
+    /** Caches and returns {@code found}, but keeps a newer version that another operation cached during the read. */
     private Versioned<StreamMetadata> cacheIfNewer(Versioned<StreamMetadata> found, long session) {
         Versioned<StreamMetadata> known = cached();
         if (known == null || known.version() < found.version()) {
@@ -213,8 +207,8 @@ public final class StreamMetadataHandle {
             StreamMetadata current = found.value();
             boolean done = (ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current);
             // Check the precondition even if the change is already applied, because this process may have lost the
-            // ownership since. Skip the check for an applied claim: the claim has raised the epoch, so its own
-            // precondition no longer holds.
+            // ownership since. The exception is the claim of a stream, the only mutation with doneOnlyIfAmbiguous():
+            // once applied, a claim has raised the epoch, so its own precondition would refuse it.
             StreamException refusal = done && mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
             if (refusal != null) {
                 return loop.failed(refusal);

@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The maintenance changes of a stream's metadata, such as truncation. Any process may make them without owning the
- * stream. All times must come from {@code CheckedClock.latestMillis}.
+ * Creates the maintenance changes of a stream's metadata, such as truncation. Any process may apply them without owning
+ * the stream. All times must come from {@code CheckedClock.latestMillis}.
  *
  * @param fencedDeleteDelayMillis the deletion delay of ledgers whose writer was fenced
  * @param readGraceMillis the deletion delay of other ledgers
@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
 public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis) {
     /** The number of offsets to skip after a lost open segment, which is more than a segment can hold. */
     public static final long LOST_OFFSETS = 1L << 32;
-    // The maximum length of the garbage list. Further truncated segments stay listed until some ledgers have been
-    // deleted.
+    // The maximum length of the list of ledgers to delete. While it is full, truncated segments stay listed.
     static final int GARBAGE_MAX = 1_024;
 
     /** Moves the head to {@code offset}, which must not be beyond the tail, and turns earlier segments into garbage. */
@@ -47,7 +46,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                     for (SegmentInfo segment : truncated.subList(0, count)) {
                         next.drop(segment, notBefore(segment, nowMillis), !segment.hasFencedWriter());
                     }
-                    // An unavailable archive must not keep ledgers from being deleted.
+                    // The other segments stay listed until the archive's garbage list has space. Free their ledgers
+                    // now, so that an unavailable archive does not keep them from being deleted.
                     truncated.stream()
                             .skip(count)
                             .filter(segment -> !segment.evicted())
@@ -60,7 +60,7 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         return droppable(current, truncated) > 0 || truncated.stream().anyMatch(segment -> !segment.evicted());
     }
 
-    /** Counts the oldest of the {@code truncated} segments whose copies fit into the garbage list. */
+    /** Counts how many of the oldest {@code truncated} segments fit into the garbage list of archive copies. */
     private static int droppable(StreamMetadata current, List<SegmentInfo> truncated) {
         int space = ArchiveState.garbageSpace(current);
         int count = 0;
@@ -84,8 +84,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Truncates as {@link #truncate} does. Does nothing if the stream's retention has changed from {@code retention},
-     * from which the offset was computed, or if the stream is held.
+     * Truncates as {@link #truncate} does. Does nothing if the stream is held after a restore, or if its retention is
+     * no longer {@code retention}, from which the offset was computed.
      */
     public Mutation expire(Retention retention, long offset, long nowMillis) {
         Mutation truncation = truncate(offset, nowMillis);
@@ -119,8 +119,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Turns the ledger of an unfinished rewrite into garbage, unless the stream is held: it may have been committed
-     * after the backup.
+     * Turns the ledger of an unfinished rewrite into garbage. Does nothing while the stream is held after a restore,
+     * because the rewrite may have been committed after the backup.
      */
     public Mutation cancelRewrite(LedgerId copy, long nowMillis) {
         Predicate<StreamMetadata> done = current -> !copy.equals(current.rewriteLedger());
@@ -196,8 +196,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
     }
 
     /**
-     * Ends the recovered segments of a stream without an owner. Does nothing if the stream has been claimed since
-     * {@code epoch}, because the new owner recovers them.
+     * Records the recovered ends of the open segments of a stream without an owner. Does nothing if the stream has been
+     * claimed since {@code epoch}, because the new owner recovers those segments.
      *
      * @param sealedOffset the offset at which the last segment seals the stream, or -1
      */

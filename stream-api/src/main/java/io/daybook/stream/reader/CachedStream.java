@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The watched metadata of one stream, with which a proxy serves reads. Each {@link #tail} checks that it is recent
- * enough: through the {@link TailWitness} if the stream has an open segment, and otherwise with a read. If one way is
- * slow or fails, both are tried.
+ * Caches and watches the metadata of one stream, so that a proxy can serve reads from it. Each {@link #tail} checks
+ * that the metadata is recent enough in one of two ways: it asks the bookies through the {@link TailWitness} if the
+ * stream has an open segment, and otherwise reads the metadata store. If one way is slow or fails, both are tried.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -68,9 +68,9 @@ final class CachedStream {
     private long usedNanos;
     private long readNanos;
 
-    // Whether the last read was slow or has failed, so that the bookies are asked first even after a change.
+    // Whether the last read of the store was slow or failed. If so, the bookies are asked first even after a change.
     private boolean storeSlow;
-    // The confirmations that still wait for a slow bookie. Until they end, the store is asked instead.
+    // The number of TailWitness queries that still wait for a slow bookie. Until they end, the store is asked instead.
     private int slowConfirmations;
 
     /**
@@ -136,8 +136,9 @@ final class CachedStream {
     }
 
     /**
-     * Returns the state from which to open a reader at {@code offset}. Followers close their readers when they pause.
-     * If the query is slow, they continue with the last known metadata, as an open reader would.
+     * Returns the metadata and tail from which to open a reader at {@code offset}. A consumer that follows the stream
+     * closes its reader when it pauses, and reopens it here. If the query is slow or unavailable, that consumer
+     * continues with the last known metadata, as it would with a reader that had stayed open.
      *
      * @param seenTail a lower bound of the tail
      */
@@ -214,7 +215,7 @@ final class CachedStream {
         return query.result;
     }
 
-    /** The writer of this process may know segments that cannot be read from the store during an outage. */
+    /** Returns the cached metadata, or that of this process's writer, which may list newer segments in an outage. */
     private @Nullable StreamMetadata bestKnown() {
         OwnedMetadata writer = owned.get();
         if (writer != null
@@ -238,7 +239,7 @@ final class CachedStream {
         });
     }
 
-    /** One query of the tail, which ends with the first result of either way. */
+    /** One query of the tail. It ends with the first result from either the bookies or the metadata store. */
     private final class Query {
         final Promise<Tail> result = loop.promise();
         private boolean askedStore;
@@ -248,7 +249,8 @@ final class CachedStream {
 
         void askBookies() {
             StreamMetadata known = bestKnown();
-            // A proxy that alone has lost the store would never learn that the cached bookies have been replaced.
+            // The lease limits the trust in cached bookies. If only this proxy has lost the store, a remote writer may
+            // have replaced those bookies, and they would confirm an outdated tail.
             if (known == null || slowConfirmations > 0 || (owned.get() == null && !leaseValid.test(readNanos))) {
                 askStore();
             } else if (!askingBookies) {
@@ -272,7 +274,7 @@ final class CachedStream {
             }
         }
 
-        /** Repeats, because the bookies cannot confirm anything in the middle of a roll. */
+        /** Asks both sources periodically until the query ends, because the bookies cannot confirm during a roll. */
         void askBothLater() {
             if (result.isDone()) {
                 return;
@@ -303,7 +305,7 @@ final class CachedStream {
         }
     }
 
-    /** Returns the store for a reader. Its watch misses no change that this object has not applied. */
+    /** Returns a view of the store for a reader. Its watches fire whenever the watch of this cache fires. */
     StreamMetadataStore storeForReader() {
         return new StreamMetadataStore() {
             @Override

@@ -99,8 +99,7 @@ final class EntrySearch {
                     if (!isUnreadable(failure) || !reader.closed() || lastEntry - entry >= TRAILING_ENTRIES) {
                         throw failure;
                     }
-                    // Skip the unreadable trailing entry. If the offset is in or after it, the reader fails there
-                    // later.
+                    // Skip the unreadable trailing entry. If the offset is in or after it, the read fails later.
                     high = entry;
                     return null;
                 })

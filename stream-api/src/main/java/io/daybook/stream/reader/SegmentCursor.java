@@ -43,8 +43,7 @@ final class SegmentCursor implements AutoCloseable {
     private final Set<Gap.Reason> skipped;
     // Why entries before the next batch were skipped, or null if none were.
     private Gap.@Nullable Reason missing;
-    // The maximum number of entries per read. It is halved after each failed range read, to locate the unreadable
-    // entry.
+    // The maximum number of entries per read. Halved after each failed range read, to locate the unreadable entry.
     private int rangeMax = Integer.MAX_VALUE;
 
     private SegmentCursor(
@@ -65,7 +64,7 @@ final class SegmentCursor implements AutoCloseable {
     /**
      * Opens a cursor at the entry of {@code segment} that contains {@code offset}.
      *
-     * @param ledger the segment's entries; the cursor closes them
+     * @param ledger the source of the segment's entries, which the cursor closes
      * @param entryHint the entry to try first, or -1
      * @param skipped the kinds of gap to skip instead of failing
      */
@@ -226,7 +225,6 @@ final class SegmentCursor implements AutoCloseable {
         return segment;
     }
 
-    /** Returns the id of the next entry to fetch. */
     long nextEntry() {
         return nextEntry;
     }

@@ -69,7 +69,7 @@ public final class StreamReaders {
         this(store, ledgers, ledgers::metrics, config, loops, knownTail);
     }
 
-    /** Returns a factory for streams whose segments are all evicted, which needs no cluster. */
+    /** Returns a factory that needs no bookies. It reads only streams whose segments are all evicted to the archive. */
     public static StreamReaders withoutLedgers(StreamMetadataStore store, ReaderConfig config, Loops loops) {
         return new StreamReaders(store, null, Metrics::new, config, loops, stream -> 0);
     }
@@ -89,7 +89,7 @@ public final class StreamReaders {
         this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(registry.get()));
     }
 
-    /** Returns the budget of these readers, which the writers of the same client share. */
+    /** Returns the memory budget of these readers, which the writers of the same client share. */
     public ClientMemory memory() {
         return memory;
     }
@@ -99,7 +99,7 @@ public final class StreamReaders {
         return Math.max(seenTails.get(stream), knownTail.applyAsLong(stream));
     }
 
-    /** Keeps what {@link #seenTail} knows even after the readers have closed, until the result is run once. */
+    /** Keeps the stream's {@link #seenTail} even after its readers have closed. Run the result once to release it. */
     public Runnable keepSeenTail(StreamId stream) {
         seenTails.open(stream);
         return () -> seenTails.close(stream);
@@ -115,7 +115,7 @@ public final class StreamReaders {
         return tail(stream, true);
     }
 
-    /** Returns the tail as the bookies report it, which always has its txid. */
+    /** Returns the tail as the bookies report it. It is not raised to this process's appends, so it keeps its txid. */
     public Promise<Tail> confirmedTail(StreamId stream) {
         Loop loop = loops.of(stream.value());
         return Async.on(
@@ -171,8 +171,8 @@ public final class StreamReaders {
     }
 
     /**
-     * Opens a reader at a position that may belong to another stream of the same name. Also fails if
-     * the stream refuses {@link Operation#USE_BY_NAME}.
+     * Opens a reader at a position that may be meant for another stream of the same name. In addition to the failures
+     * of {@code open}, fails if the stream refuses {@link Operation#USE_BY_NAME}, as it can after a restore.
      */
     public Promise<StreamReader> openConfirmed(StreamId stream, StartPosition start, ReaderOptions options) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
@@ -190,7 +190,7 @@ public final class StreamReaders {
     Promise<StreamReader> open(CachedStream cached, Tail snapshot, StartPosition start, ReaderOptions options) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(cached.id().value()));
         StreamMetadataHandle handle = new StreamMetadataHandle(cached.storeForReader(), cached.id(), loop);
-        // The watch keeps the stream in the cache until the reader has its own.
+        // This watch keeps the stream in the cache until the reader has registered its own watch.
         MetaStore.Watch pin = handle.watch(() -> {});
         Source source = new Source(
                 cached.id(),
@@ -217,7 +217,7 @@ public final class StreamReaders {
             Supplier<CompletableFuture<Tail>> tail,
             Predicate<StreamMetadata> isCurrent) {
 
-        /** Returns a source whose metadata is checked before a position can be rejected as outside the stream. */
+        /** Returns a source that runs {@code check} on all metadata, so that its failure precedes any offset error. */
         Source checkedBy(Consumer<StreamMetadata> check) {
             return new Source(
                     stream,
@@ -301,9 +301,7 @@ public final class StreamReaders {
         }
     }
 
-    /**
-     * Resolves {@code start} to an offset, even if that offset has been truncated. Otherwise fails like {@link #open}.
-     */
+    /** Resolves {@code start} to an offset, even a truncated one. Otherwise fails like {@link #open}. */
     public Promise<Long> resolve(StreamId stream, StartPosition start) {
         Objects.requireNonNull(start.kind(), "a start position needs a kind");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));

@@ -45,7 +45,7 @@ public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
 
-    /** A denial ends the query early. It is retried briefly, because one bookie may lag in reloading its rules. */
+    /** How often Unauthorized is retried before the query fails. A bookie may lag in reloading its access rules. */
     private static final int DENIALS_MAX = 5;
 
     private final StreamMetadataHandle metadataHandle;
@@ -82,8 +82,8 @@ public final class TailQuery {
     public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes, OptionalLong lastTxid) {
 
         /**
-         * Creates the result for the last record that was found. The bookies that responded may know less than those
-         * that confirmed a truncation.
+         * Creates the result for the last record that was found. The offset is raised to the head, because the bookies
+         * that responded may know a lower tail than the one on which a truncation was based.
          */
         static Tail of(StreamMetadata metadata, long end, long lastTxid, Map<Long, Long> openBytes) {
             return new Tail(
@@ -203,7 +203,7 @@ public final class TailQuery {
                 .thenCompose(tail -> tail);
     }
 
-    /** Reads the last confirmed entry of the first open segment, closes its reader, and continues if it has ended. */
+    /** Reads the last confirmed entry of the first open segment, and continues with the next if that may have begun. */
     private Promise<Tail> readLast(
             StreamMetadata metadata, List<SegmentInfo> open, long end, LedgerReader reader, Promise<Long> confirmed) {
         List<SegmentInfo> following = open.subList(1, open.size());

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the tail of a stream from cached metadata, and has the bookies confirm that this metadata is recent enough. If the last
- * segment that has entries is neither fenced nor ended, then no later segment has an acknowledged record, and no rename or
- * deletion has been acknowledged.
+ * Finds the tail of a stream from cached metadata, without a read of the metadata store. The bookies confirm that the
+ * metadata is recent enough: if the last segment that has entries is neither fenced nor ended, then no later segment
+ * has an acknowledged record, and no rename or deletion has been acknowledged.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -60,7 +60,7 @@ final class TailWitness {
         this.loop = loop;
     }
 
-    /** Returns whether the bookies could confirm this metadata. */
+    /** Returns whether {@link #confirm} applies: the stream has an owner and an open segment, and keeps its name. */
     static boolean applies(StreamMetadata stream) {
         return stream.owner() != null && !stream.unended().isEmpty() && NameWithdrawal.keepsName(stream, stream.name());
     }
@@ -86,7 +86,7 @@ final class TailWitness {
         });
     }
 
-    /** @param afterEndMarker whether the segment before {@code segments} has an end that the metadata does not record yet */
+    /** @param afterEndMarker whether the segment before {@code segments} has an end marker that the metadata lacks */
     private Promise<@Nullable Tail> confirm(
             StreamMetadata stream, List<SegmentInfo> segments, Map<Long, Long> openBytes, boolean afterEndMarker) {
         if (segments.isEmpty()) {
@@ -115,8 +115,8 @@ final class TailWitness {
                                             stream.tail().txid(),
                                             openBytes);
                                 }
-                                // Recovery can drop an end marker. The first entry of the next segment shows where it
-                                // really begins.
+                                // Recovery can drop the previous segment's end marker, so take the tail from the first
+                                // entry of this segment.
                                 Entry start = known.newest;
                                 return start != null && start.id() == 0 ? tailAfter(start, stream, openBytes) : null;
                             });

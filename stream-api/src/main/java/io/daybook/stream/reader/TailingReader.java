@@ -49,7 +49,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private static final long MIN_BACKOFF_NANOS = 20_000_000;
     private static final long MAX_BACKOFF_NANOS = 2_000_000_000;
 
-    /** An archive that denies access needs an operator, so a waiting read learns of that after a few attempts. */
+    /** A denial of access needs an operator, so a waiting read fails after this time instead of the stall limit. */
     private static final Duration DENIAL_LIMIT = Duration.ofSeconds(3);
 
     private final StreamId stream;
@@ -84,9 +84,9 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     // Reported to the caller after all earlier records have been delivered.
     private @Nullable StreamException failure;
     private @Nullable PendingRead pendingRead;
-    // Whether the metadata is that of a backup which ends before the reader's position, and is not reconciled yet.
+    // Whether the metadata comes from a backup that ends before the reader's position, and the restore is unfinished.
     private boolean awaitsRestore;
-    // Whether the reader has outlasted its first read.
+    // Whether the reader is still open after it has delivered records; see prepareForOutage().
     private boolean consuming;
     // Whether a read that no bookie could serve is about to be retried, with or without new metadata.
     private boolean awaitsBookies;
@@ -156,7 +156,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     /**
      * Starts reading. Must be called once, on the loop.
      *
-     * @param current whether the watch will report every change after the reader's metadata
+     * @param current whether the reader's metadata is still current; if not, it is read again
      */
     void start(boolean current) {
         metrics.readers.add(1);
@@ -243,7 +243,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
     }
 
-    /** Prefetches the metadata of the backlog. A reader that is used for only one read does not pay for that. */
+    /** Prefetches the ledger metadata of the segments ahead, unless the reader is used for only one read. */
     private void prepareForOutage() {
         if (!consuming && !closed && readAhead.offset() > startOffset) {
             consuming = true;
@@ -564,7 +564,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         loop.schedule(backoffNanos, follower::reload);
         if ((failed instanceof LedgerException.ReadFailed || failed instanceof ObjectStoreException)
                 && !awaitsBookies) {
-            // The bookies or the archive may return before the metadata store does.
+            // Also retry with the known metadata: the bookies or the archive may return before the metadata store.
             awaitsBookies = true;
             int attempt = openAttempts;
             loop.schedule(backoffNanos + CachedStream.SECOND_WAY_DELAY.toNanos(), () -> {
@@ -629,7 +629,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
     }
 
-    /** Whether all records return is unknown until {@code cluster restore} has finished. */
+    /** Returns the message for lost history. Until {@code cluster restore} has finished, the records may return. */
     private String describeRollback(StreamMetadata newer) {
         return (RestoreMutations.backupEnd(newer).isPresent()
                         ? "stream %s was restored from a backup that lacks records before offset %d; once 'daybook cluster restore' has finished without a loss in this stream, open a new reader at the same position"

@@ -135,7 +135,7 @@ final class TimeOrTxidSearch {
                         Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
     }
 
-    /** Searches a segment whose successor has proved that it ends at {@code provenEnd}. */
+    /** Searches a segment again, after the start of its successor has shown that it ends at {@code provenEnd}. */
     private Promise<Void> searchAgain(SegmentInfo segment, long provenEnd) {
         end = provenEnd;
         return withSource(
@@ -144,7 +144,7 @@ final class TimeOrTxidSearch {
                         .thenCompose(last -> searchLedger(reader, last)));
     }
 
-    /** The bookies may not know yet that the entries up to the end are confirmed. */
+    /** Finds the first entry from {@code entry} on that reaches {@link #end}. The bookies' LAC may lag behind it. */
     private Promise<Long> findLast(SegmentSource reader, long entry) {
         return readHeader(reader, entry)
                 .thenCompose(header -> header.endOffset() < end ? findLast(reader, entry + 1) : loop.completed(entry));
@@ -196,7 +196,7 @@ final class TimeOrTxidSearch {
         });
     }
 
-    /** If compaction has removed all matching records of the batch, the result is the offset after it. */
+    /** Returns the offset of the batch's first match, or the batch's end if compaction has removed all matches. */
     private long firstMatch(RecordBatch batch) {
         BatchHeader header = batch.header();
         if (!header.sparse() && !(kind == Kind.TXID && header.hasTxids())) {

@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * A body that keeps the compressed records of a Kafka producer, so that Kafka consumers receive them unchanged. For other
- * readers it is a codec: {@link #expand} yields the ordinary uncompressed body. See docs/internals/formats/batch.md.
+ * A batch body that keeps the compressed records of a Kafka producer, so that Kafka consumers receive them unchanged.
+ * Other readers get the ordinary uncompressed body from {@link #expand}. See docs/internals/formats/batch.md.
  *
  * <p>Thread safety: immutable.
  */

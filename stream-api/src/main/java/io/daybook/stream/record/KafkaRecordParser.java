@@ -33,7 +33,7 @@ public final class KafkaRecordParser implements HeaderSource {
         this.headerValueView = input.duplicate();
     }
 
-    /** Reads a record from after its length up to its headers, which {@link #forEach} reads. */
+    /** Reads the next record up to its headers, which {@link #forEach} reads. The caller has consumed its length. */
     public void readFields() {
         // Kafka does not use the attributes of a record.
         input.get();
@@ -93,7 +93,7 @@ public final class KafkaRecordParser implements HeaderSource {
         return CodedInputStream.decodeZigZag32((int) readVarint(Integer.SIZE));
     }
 
-    /** Like Kafka, this accepts numbers that are not in their shortest form, and ignores excess bits. */
+    /** Reads a varint. Like Kafka, accepts numbers that are not in their shortest form, and ignores excess bits. */
     private long readVarint(int bits) {
         long number = 0;
         for (int shift = 0; shift < bits; shift += 7) {

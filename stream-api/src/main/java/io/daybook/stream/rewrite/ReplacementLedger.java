@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 
-/** Writes the ledger that replaces a run of segments, and verifies it. Confined to one loop. */
+/** Writes and verifies the ledger that replaces one or more adjacent segments. Confined to one loop. */
 final class ReplacementLedger {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff WINDOW_BACKOFF = Backoff.exponential(Duration.ofMillis(1), Duration.ofMillis(100));
@@ -54,7 +54,7 @@ final class ReplacementLedger {
     private long bytes;
     private long controlBytes;
 
-    /** @param segment the last segment of the run */
+    /** @param segment the last of the segments that are replaced */
     ReplacementLedger(
             LedgerWriter ledger,
             StreamMetadata stream,
@@ -92,12 +92,11 @@ final class ReplacementLedger {
                 from);
     }
 
-    /** Copies the batches with records among the entries {@code first} to {@code last}. */
+    /** Copies the data batches among the entries {@code first} to {@code last}, and skips the control batches. */
     Promise<Void> appendBatches(SegmentSource source, long first, long last) {
         return scan.forEachEntry(source, first, last, () -> true, this::appendIfRecords);
     }
 
-    /** Appends batches that need not be closed. */
     Promise<Void> appendAll(List<RecordBatch> batches) {
         return Async.forEach(loop, batches, 1, this::append);
     }
@@ -128,8 +127,8 @@ final class ReplacementLedger {
     }
 
     /**
-     * Waits for all bookies of the closed ledger, and fails with NotEnoughBookies if one lacks entries. An ack quorum is
-     * not enough, because the replaced segments have all their copies.
+     * Waits for all bookies of the closed ledger, and fails with NotEnoughBookies if any of them lacks entries. An ack
+     * quorum is not enough, because the rewrite would then replace fully replicated segments with fewer copies.
      */
     Promise<Void> checkCopies() {
         return loop.adopt(ledger.finalRepairHints()).thenAccept(missing -> {
@@ -173,8 +172,8 @@ final class ReplacementLedger {
     }
 
     /**
-     * Appends a start marker or snapshot. Both contain the producers, so each names its own entry as the latest
-     * snapshot.
+     * Appends a start marker or snapshot. Both contain the producer state, so the batch header points to its own entry
+     * as the latest producer snapshot.
      */
     private Promise<Void> appendControl(ControlRecord control, TailState state) {
         BatchStamp stamp = new BatchStamp(
@@ -190,9 +189,7 @@ final class ReplacementLedger {
         return append(ControlRecord.encode(control, state.nextOffset(), stamp, ALLOCATOR));
     }
 
-    /**
-     * Takes ownership of {@code batch}. Completes when the ledger has accepted it, which is before it is stored.
-     */
+    /** Takes ownership of {@code batch}. Completes when the ledger has accepted it, before it is stored. */
     private Promise<Void> append(RecordBatch batch) {
         long before = bytes;
         return Retry.<Void>until(
@@ -207,7 +204,7 @@ final class ReplacementLedger {
                         : awaitBookies(ledger::hasLaggingBookie, POLL_INTERVAL_MIN));
     }
 
-    /** The wait ends at the latest when the bookie's adds time out. */
+    /** Polls with backoff until {@code behind} is false, which happens at the latest when the slow adds time out. */
     private Promise<Void> awaitBookies(Supplier<CompletableFuture<Boolean>> behind, Duration delay) {
         Duration next = delay.compareTo(POLL_INTERVAL_MAX) < 0 ? delay.multipliedBy(2) : delay;
         return loop.adopt(behind.get())

@@ -50,8 +50,8 @@ public final class RewriteScan {
     }
 
     /**
-     * Passes the data batches of a segment to {@code step} while {@code wanted} is true. Fails unless they cover its
-     * offsets exactly.
+     * Passes the data batches of a segment to {@code step} while {@code wanted} is true. Fails unless the batches cover
+     * the segment's offsets exactly.
      */
     public Promise<Void> forEachBatch(
             StreamId stream, SegmentInfo segment, BooleanSupplier wanted, Function<RecordCursor, Promise<Void>> step) {
@@ -92,7 +92,7 @@ public final class RewriteScan {
         return Async.delay(loop, Duration.ZERO);
     }
 
-    /** Lends all entries of a segment to {@code step}. */
+    /** Passes all entries of a segment to {@code step}, which borrows them. */
     public Promise<Void> forEachEntry(SegmentInfo segment, Function<LedgerEntry, Promise<Void>> step) {
         return withReader(segment, source -> forEachEntry(source, 0, segment.lastEntry(), () -> true, step));
     }
@@ -114,7 +114,7 @@ public final class RewriteScan {
                 reader -> Async.on(loop, () -> use.apply(reader)).whenComplete((done, failure) -> reader.close()));
     }
 
-    /** Lends the entries {@code first} to {@code last} to {@code step}, while {@code wanted} is true. */
+    /** Passes the entries {@code first} to {@code last} to {@code step}, which borrows them, while {@code wanted}. */
     Promise<Void> forEachEntry(
             SegmentSource source,
             long first,

@@ -35,8 +35,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a {@link Replacement}: registers a new ledger, writes it, reads it back, and commits it. The ledger has a
- * start marker, the remaining batches of the run if there are any, and a snapshot of the producers.
+ * Carries out a {@link Replacement} of a <em>run</em> of adjacent segments: registers a new ledger, writes it, reads it
+ * back, and commits it. The ledger has a start marker, the batches that are kept, and a snapshot of the producers.
  *
  * <p>A rewrite does not need to own the stream. The stream's metadata names the new ledger before it is filled, so an
  * interrupted rewrite leaves no orphaned ledger.
@@ -68,11 +68,7 @@ public final class SegmentRewriter {
     private LongSupplier firstTombstone;
     private @Nullable LedgerId written;
 
-    /**
-     * Prepares a replacement.
-     *
-     * @param pace is called with the size of each read, and completes when the rewrite may continue
-     */
+    /** @param pace is called with the size of each read, and completes when the rewrite may continue */
     public SegmentRewriter(
             String namespace,
             Replacement replacement,
@@ -99,7 +95,7 @@ public final class SegmentRewriter {
      * or lost segment may follow it.
      */
     public Promise<StreamMetadata> keepNothing() {
-        // A sealed stream needs no producers, and therefore not the archive.
+        // A sealed stream accepts no appends, so its producer state need not be read from the archive.
         Promise<Tail> end = segment.evicted() && stream.state() == StreamMetadata.LifeState.SEALED
                 ? loop.completed(new Tail(stream.tail().at(segment.endOffset()), new ProducerTable(clock)))
                 : tail();
@@ -143,7 +139,7 @@ public final class SegmentRewriter {
      * Repacks the matching records of a run of closed segments into sparse batches, and completes with the stream's
      * metadata.
      *
-     * @param keptTombstone returns the offset of the first tombstone that {@code keep} has accepted
+     * @param keptTombstone returns the offset of the first tombstone record that {@code keep} has accepted
      */
     public Promise<StreamMetadata> keepMatching(Predicate<RecordCursor> keep, LongSupplier keptTombstone) {
         firstTombstone = keptTombstone;

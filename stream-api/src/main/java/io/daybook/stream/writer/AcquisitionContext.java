@@ -4,6 +4,6 @@ import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.metadata.Ownership;
 
-/** What the acquisitions of one direct client share. */
+/** The collaborators that every {@link SegmentAcquisition} of one direct client shares. */
 record AcquisitionContext(
         LedgerClient ledgers, Ownership ownership, Claims claims, WriterConfig settings, CheckedClock clock) {}

@@ -88,7 +88,7 @@ final class BatchingWriter implements StreamWriter {
     // Whether a command has sealed the stream ahead of the requests that wait for space.
     private boolean sealedByCommand;
 
-    // Whether batches wait until the metadata shows that the stream has no leader.
+    // Whether batches must wait until the leader has been removed from the metadata; see endLeadership().
     private boolean endingLeadership;
     // Creates the failure for new requests once the writer is closing or has stopped; null until then.
     private @Nullable Function<Outcome, StreamException> refusal;
@@ -244,7 +244,7 @@ final class BatchingWriter implements StreamWriter {
 
     @Override
     public void onNameLost(Runnable listener) {
-        // A task of its own, so that the listener can close this writer.
+        // The listener runs in a separate task, so that it can close this writer.
         post(() -> env.binding().onLost(() -> post(listener)));
     }
 
@@ -451,7 +451,7 @@ final class BatchingWriter implements StreamWriter {
         return last;
     }
 
-    /** Makes all later requests fail. They complete after the earlier requests, unless they would block. */
+    /** Makes all later requests fail. They fail after the earlier requests complete, or at once if they would block. */
     private void rejectNewRequests(Function<Outcome, StreamException> failureFactory) {
         closeRequested.complete(failureFactory);
     }
@@ -604,7 +604,7 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** Returns whether a request adds records to an append of which the stream has only the first. */
+    /** Returns whether a Kafka batch overlaps or follows an append of which only the first records were written. */
     private boolean continuesAppend(AppendRequest request) {
         ProducerSequence number = request.options.producer();
         return number != null
@@ -624,7 +624,10 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** Otherwise the next owner would accept the former leader's appends, although it has missed a record. */
+    /**
+     * Removes the stream's leader (see {@link LeaderGuard}) from the metadata, and delays all batches until then.
+     * Otherwise the next owner would accept appends from the former leader, which has missed another writer's record.
+     */
     private void endLeadership() {
         if (leaders.endLeadership()) {
             endingLeadership = true;
@@ -635,7 +638,7 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** Checks the conditions of a request. In ordered mode, also rejects every append and flush after a rejected append. */
+    /** Checks the conditions of a request. In ordered mode, rejects all appends and flushes after a rejected append. */
     private @Nullable StreamException checkInOrder(AppendRequest request) {
         boolean truncates = request.command == WriterCommand.Kind.TRUNCATE;
         StreamException cause =
@@ -662,7 +665,7 @@ final class BatchingWriter implements StreamWriter {
      */
     private @Nullable StreamException checkConditions(AppendRequest request) {
         ProducerSequence sent = request.options.producer();
-        // The successor of a leader may have used the same sequence numbers, so a replaced leader has no duplicates.
+        // Do not deduplicate for a replaced leader: its successor may have used the same sequence numbers.
         boolean replacedLeader =
                 request.options.proxied().leader() && leaders.refusal(request.options.proxied(), 0) != null;
         if (sent != null && !replacedLeader) {
@@ -729,7 +732,7 @@ final class BatchingWriter implements StreamWriter {
         return null;
     }
 
-    /** Returns the failure for a request of a replaced writer or with an old fencing token, and otherwise null. */
+    /** Returns the failure for a request from a replaced writer or with an old fencing token, and otherwise null. */
     private @Nullable StreamException checkGuard(AppendOptions options) {
         StreamException replaced = leaders.refusal(options.proxied(), batches.fence());
         long fence = options.fence();
@@ -867,11 +870,11 @@ final class BatchingWriter implements StreamWriter {
 
     // ---- outages
 
-    /** Handles a timeout during a metadata outage. The writer stays open if it can, because no other could be opened. */
+    /** Handles a stall during a metadata outage. The writer stays open if it can, because it could not be reopened. */
     private void onOutage(String reason) {
         drain();
-        // An ordered writer stops at its first failure. That of a system stream, whose name starts with a dot, has no
-        // application waiting for a timeout, so its requests keep waiting.
+        // An ordered writer must stop at its first failure, so it gives up. The exception is the ordered writer of a
+        // system stream (a name that starts with a dot): no application needs its timeouts, so its requests wait.
         if (closing || !truncations.isIdle() || (ordered && !env.name().startsWith("."))) {
             chain.giveUp(reason, null);
         } else if (!ordered) {
@@ -884,7 +887,7 @@ final class BatchingWriter implements StreamWriter {
         // A proxy's clients should retry, but a direct client must not reopen the stream.
         boolean isFinal = !NameWithdrawal.isOwnedByProxy(chain.knownMetadata());
         String message = "a request to stream %s has timed out, since %s".formatted(env.name(), reason);
-        // All are collected first, because their callbacks can add requests.
+        // Collect the requests before failing any, because their callbacks can add new requests.
         List<AppendRequest> expired = new ArrayList<>();
         chain.batchesInFlight().forEach(batch -> batch.expireRequests(expired));
         batches.all().forEach(batch -> batch.expireRequests(expired));

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits until a new writer may claim a stream: it has no live owner, or the writer displaces that owner. An instance
- * serves one {@link SegmentAcquisition}, which calls it again if another process claims the stream first.
+ * Waits until a new writer may claim a stream: the stream has no live owner, or the writer may displace that owner. An
+ * instance serves one {@link SegmentAcquisition}, which calls {@link #next} if another process claims the stream first.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -34,13 +34,12 @@ final class OwnerWait {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerWait.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
-    /**
-     * How long to wait for a proxy to release the stream, even if the writer's options do not wait for other owners.
-     */
+    /** How long to wait for a proxy to release the stream, even if the writer's options do not allow waiting. */
     private static final Duration YIELD_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * How long a proxy waits for a rename or deletion that has begun. Its claim then makes that command start again.
+     * How long a proxy waits for a rename or deletion in progress. It then claims the stream, which makes that command
+     * start again.
      */
     private static final Duration WITHDRAWAL_TIMEOUT = Duration.ofSeconds(5);
 
@@ -106,11 +105,10 @@ final class OwnerWait {
         pending.completeExceptionally(failure);
     }
 
-    /** Returns the reason why this writer must not claim the stream, whichever owner it has. */
+    /** Returns why this writer must not claim the stream regardless of its current owner, or null. */
     @Nullable
     StreamException refusal(StreamMetadata metadata) {
-        // This check comes first, because the other messages describe a stream that the caller may not be allowed to
-        // see.
+        // Check the name first: the other messages describe a stream that the caller may not be allowed to see.
         if (name != null && !name.equals(metadata.name())) {
             return new StreamException.NotFound("stream %s was renamed; look the name up again".formatted(name));
         }
@@ -141,14 +139,18 @@ final class OwnerWait {
                         || context.ownership().hasEnded(owner));
     }
 
-    /** A leader that returns takes the stream only from a proxy that has not appended, which may never become idle. */
+    /**
+     * Returns whether this writer may take the stream from a live owner. A leader that resumes (see {@link
+     * WriterClaim}) displaces only a proxy that has not appended. It cannot wait instead, because the proxy may never
+     * become idle.
+     */
     private boolean displacesOwner(StreamMetadata metadata) {
         return role.kind() == WriterClaim.Kind.RESUME
                 ? Leadership.hasAbsentLeader(metadata)
                 : options.mode() == WriterOptions.Mode.TAKE_OVER;
     }
 
-    /** A standby polls for days, so each round is a new chain of promises. */
+    /** Polls until the stream is claimable. Each round is a new promise chain, because a standby polls for days. */
     private Promise<StreamMetadata> poll(Promise<StreamMetadata> claimable) {
         if (claimable.isDone()) {
             return claimable;

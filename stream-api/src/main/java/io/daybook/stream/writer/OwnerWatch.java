@@ -15,9 +15,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the metadata of an owned stream for the changes that other processes make: a new configuration, a truncation,
- * a rename, and a request to release the stream. A truncation can require a roll, because the records of the open segment cannot
- * be deleted.
+ * Watches the metadata of an owned stream for changes by other processes: a new configuration, a truncation, a rename,
+ * or a release request. A truncation can require a roll, because the records of an open segment cannot be deleted.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
@@ -37,14 +36,14 @@ final class OwnerWatch {
     private RollLimits limits;
     private String name;
     private long head;
-    // The result of the read that found the head, while the writer's own metadata may lack that head.
+    // The metadata that showed the latest head. Kept while the writer's own metadata may still have an older head.
     private @Nullable StreamMetadata truncated;
     private int releaseRequests;
     private volatile Runnable onReleaseRequested = () -> {};
     private boolean upToDate;
     private long changes;
 
-    // The event epoch in which the last read has confirmed the ownership, if nothing has changed since.
+    // The MetaStore.eventEpoch in which the last read confirmed the ownership; NO_EVENTS after any change.
     private long confirmedEpoch = MetaStore.NO_EVENTS;
 
     private Loop.@Nullable Timer truncationTimer;
@@ -78,8 +77,8 @@ final class OwnerWatch {
     }
 
     /**
-     * Reads the metadata again. The write that opens the first segment triggers this, and so reveals a change between
-     * the claim and the start of the watch. If that write was earlier, the writer must call it.
+     * Reads the metadata again, which also reveals changes between the claim and the start of the watch. The write that
+     * opens the first segment normally triggers this. If that write preceded the watch, the writer must call this.
      */
     void readNow() {
         changes++;
@@ -131,7 +130,7 @@ final class OwnerWatch {
         long epoch = env.metadataStore().eventEpoch();
         StreamMetadataHandle store = env.metadataStore();
         Deadline deadline = env.deadline(READ_TIMEOUT);
-        // While the events are complete, every change that a stale read misses will be reported after it.
+        // While the event epoch is positive and unchanged, the watch reports every change that a stale read misses.
         Promise<StreamMetadata> read = epoch > 0
                 ? store.readStale(deadline)
                         .thenCompose(found -> found != null && store.eventEpoch() == epoch

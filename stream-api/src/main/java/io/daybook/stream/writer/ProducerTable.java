@@ -31,8 +31,8 @@ import org.slf4j.event.Level;
  * offsets, and <em>stored</em> when its batch is committed. A later owner rebuilds the table from a snapshot in the
  * segment and the producer frames of the batches after it.
  *
- * <p>A producer numbers either its appends or its records. A record with its own number is tracked like an append of
- * one record, and {@link RecentAppends} knows where the appends of such a producer begin and end.
+ * <p>A producer numbers either its appends or, as in Kafka, its records. A numbered record is tracked like an append of
+ * one record, and {@link RecentAppends} knows where the real appends of such a producer begin and end.
  *
  * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot distinguish those from named
  * producers. A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that
@@ -56,18 +56,18 @@ public final class ProducerTable {
     private static final long RETRY_WINDOW_MILLIS = Duration.ofMinutes(5).toMillis();
 
     /**
-     * The number of a producer's last runs whose offsets are kept. A run has at least one append, and a proxy's client
-     * has at most this many requests in flight.
+     * How many of a producer's latest {@link Run runs} (groups of consecutive appends) keep their offsets, so that a
+     * retry gets its original result. A proxy's client has at most this many requests in flight.
      */
     private static final int RESULTS_PER_PRODUCER = 8;
 
     /**
-     * The number of stored runs that are kept for a producer that numbers its records. A Kafka producer has at most
-     * five appends in flight, and an append spans two runs only if a retry has completed it.
+     * Replaces {@link #RESULTS_PER_PRODUCER} for a producer that numbers its records. A Kafka producer has at most five
+     * appends in flight, and an append spans two runs only if it was stored in part and a retry stored the rest.
      */
     private static final int RUNS_PER_PRODUCER = 5;
 
-    /** The number of producers for which a snapshot has whole runs, and not only the last appends. Limits its size. */
+    /** Limits the size of a snapshot: only this many producers get their whole runs, besides their last appends. */
     private static final int PRODUCERS_WITH_RUNS_MAX = 1_000;
 
     private static final Comparator<Producer> EVICTION_ORDER =
@@ -113,7 +113,7 @@ public final class ProducerTable {
         private final int epoch;
         // The state of the producer's previous epoch, which is kept until an append of this epoch is stored.
         private @Nullable Producer before;
-        // Lower record numbers are not known to be stored, because a Kafka producer can start at any number.
+        // The lowest record number that is known to be stored. A Kafka producer can start at any number.
         private long start;
         private long assigned = -1;
         private long stored = -1;
@@ -164,7 +164,7 @@ public final class ProducerTable {
             return oldestFirst.hasNext() && oldestFirst.next().sequence <= stored;
         }
 
-        /** Returns the end of the run, or of the range without known offsets, that contains an assigned number. */
+        /** Returns the exclusive end of the run, or of the gap between runs, that contains {@code sequence}. */
         long endOfRange(long sequence) {
             for (Run run : runs) {
                 if (sequence < run.sequence + run.appends) {
@@ -197,7 +197,7 @@ public final class ProducerTable {
 
     // ---- appends
 
-    /** Restores the high bits of a sequence number that may have wrapped. The other methods expect the result. */
+    /** Restores the high bits of a sequence number that may have wrapped. The other methods expect widened numbers. */
     ProducerSequence widen(ProducerSequence number) {
         Producer state = find(number.producer());
         return number.nearest(state == null || state.epoch != number.epoch() ? 0 : state.assigned + 1);
@@ -243,13 +243,15 @@ public final class ProducerTable {
     StreamException refusal(ProducerSequence number, RecordParts records, String stream) {
         Producer state = find(number.producer());
         if (state == null && records.standing().oldest()) {
+            // An unknown producer that will not retry an earlier append may start at any number, so check it as 0.
             return refusal(ProducerSequence.ofRecords(number.producer(), number.epoch(), 0), 1, stream);
         }
         if (state == null || state.epoch != number.epoch() || number.sequence() > state.assigned) {
             return refusal(number, records.size(), stream);
         }
         if (state.start > state.assigned) {
-            // After a SequenceGap, a client would send the records again in a new epoch.
+            // The snapshot did not say which record numbers are stored. Do not report a SequenceGap: the client would
+            // send the records again in a new epoch, which could store them twice.
             return new StreamException.Invalid(
                     "stream %s no longer knows whether it has stored number %d of producer %d; check the stream before you send these records again"
                             .formatted(stream, number.sequence(), number.producer()));
@@ -295,8 +297,8 @@ public final class ProducerTable {
     }
 
     /**
-     * Returns the result of the original if an append of {@link RecordParts} is a duplicate, and otherwise null. If a retry
-     * has completed the original, records of other producers can lie between its first and last offset.
+     * Returns the original result if an append of {@link RecordParts} is a duplicate, and otherwise null. If the append
+     * was stored in part and a retry stored the rest, the result's offset range can include other producers' records.
      */
     @Nullable
     AppendResult findSplitDuplicate(ProducerSequence number, int records) {
@@ -325,8 +327,8 @@ public final class ProducerTable {
     }
 
     /**
-     * Returns the result of a combined request that was stored in one piece, from the offset of its last append. Returns
-     * null if that offset is unknown.
+     * Returns the original result of a request that combines several appends and was stored in one piece. It is derived
+     * from the offset of the last append, and is null if that offset is unknown.
      */
     @Nullable
     AppendResult findWhole(ProducerSequence first, int appends, int records) {
@@ -360,7 +362,7 @@ public final class ProducerTable {
         assign(number, offset, records, FrameEnd.APPEND, 0);
     }
 
-    /** Records the offsets of a new append, or of a part that has {@code plainBytes} without compression. */
+    /** Records the offsets of a new append, or of one part of a split append, of {@code plainBytes} uncompressed. */
     void assign(ProducerSequence number, long offset, int records, FrameEnd end, int plainBytes) {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch) {
@@ -464,7 +466,8 @@ public final class ProducerTable {
                     producer.assign(range.getSequence(), range.getFirstOffset(), 1, range.getCount());
                 }
             }
-            // An earlier release may have dropped the empty range that marks the start.
+            // The first range, normally an empty marker, begins at the lowest record number that is known to be stored.
+            // A snapshot by an earlier release may lack the marker. Without any range, no number is known to be stored.
             producer.start = producer.perRecord ? entry.getRanges(0).getSequence() : entry.getCommittedSequence() + 1;
             producer.assigned = entry.getCommittedSequence();
             producer.stored = entry.getCommittedSequence();
@@ -511,7 +514,7 @@ public final class ProducerTable {
             }
             int epoch = last == null ? Integer.MAX_VALUE : last.epoch();
             while (producer != null && (producer.epoch > epoch || last == null && producer.stored < 0)) {
-                // No append of the newer epoch precedes the snapshot.
+                // No append of this epoch is stored before the snapshot, so record the previous epoch's state instead.
                 producer = producer.before;
             }
             if (producer != null) {
@@ -542,7 +545,7 @@ public final class ProducerTable {
                 .setLastUsedMs(usedMillis)
                 .setChecked(true);
         if (producer.perRecord) {
-            // An empty range marks the start.
+            // The first range is empty, and only records Producer.start.
             entry.addRanges(ProducerRange.newBuilder().setSequence(producer.start));
             producer.recentAppends.addTo(entry, last, producer.assigned + 1, withOffsets);
         }
@@ -554,7 +557,7 @@ public final class ProducerTable {
         return entry;
     }
 
-    /** Adds the parts of the last runs that precede the appends of {@link #addResults}. */
+    /** Adds the offsets of the appends in the latest runs that are older than those that {@link #addResults} adds. */
     private static void addEarlierRuns(ProducerEntry.Builder entry, Producer producer, long last) {
         long end = last - RESULTS_PER_PRODUCER + 1;
         for (Run run : lastRuns(producer, last, RESULTS_PER_PRODUCER)) {

@@ -156,7 +156,10 @@ final class SegmentAcquisition {
                         : created.thenCompose(first -> store(recovered, first, attempt)));
     }
 
-    /** Completes with null if no append is waiting. It also does so after a failure, which the writer will retry. */
+    /**
+     * Creates the ledger of the first segment. Completes with null if no append is waiting or the creation fails; the
+     * writer then creates the ledger for its first batch.
+     */
     private Promise<@Nullable Successor> createFirst(StreamMetadata claimed, OwnerMutations mutations) {
         if (!role.appendsWaiting()) {
             return loop.completed(null);
@@ -206,7 +209,7 @@ final class SegmentAcquisition {
         });
     }
 
-    /** The janitor may have replaced the last segment since the claim, and deleted its ledger. That is no loss. */
+    /** Recovers again if a rewrite has replaced the last segment since the claim, which explains the missing ledger. */
     private Promise<Recovered> recoverIfRewritten(StreamMetadata before, Claim attempt, StreamException lost) {
         return store.read(attempt.deadline()).thenCompose(latest -> {
             StreamException refusal = attempt.mutations().ownerRefusal(latest);
@@ -271,7 +274,7 @@ final class SegmentAcquisition {
                 store.store(), context.ledgers(), OpenOptions.DEFAULT.withLoop(loop), loop, context.clock(), metadata);
     }
 
-    /** Ends the chain of steps after {@link #giveUp}. */
+    /** Throws if the acquisition has already ended, so that no further step runs after {@link #giveUp}. */
     private void checkRunning() {
         if (acquired.isDone()) {
             throw unavailable(": it was given up", null);

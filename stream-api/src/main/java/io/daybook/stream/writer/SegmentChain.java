@@ -60,7 +60,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
  * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
- * failed. A writer that has lost its {@link NameBinding name} stops instead of continuing in another segment. A writer that stops while the metadata may still name it releases the stream.
+ * failed. A writer that has lost its {@link NameBinding name} stops instead of continuing in another segment. A writer
+ * that stops while the metadata may still name it as the owner releases the stream.
  *
  * <p>Thread safety: confined to the stream's loop, except for {@link #committedOffset}.
  */
@@ -91,7 +92,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private TailState sent;
     // Whether the writer will send no more batches.
     private boolean closing;
-    // Whether a repair has begun although the stream is deleted.
+    // Whether ifStillOwner() has already let one repair proceed although the stream is deleted.
     private boolean deleted;
 
     // Whether nothing has been stored since the last stall timeout.
@@ -115,8 +116,8 @@ final class SegmentChain implements OwnerLease.Listener {
      *
      * @param hasUnsent returns whether batches are waiting to be sent
      * @param onCapacity called when it may have become possible to send another batch
-     * @param onOutage called at each timeout of a writer that could continue once its bookies respond, and that could
-     *     not be reopened. It receives the reason, and must {@link #giveUp} unless the writer is to wait.
+     * @param onOutage called with the reason at each stall timeout while {@link #isStalledByOutage}, when the writer
+     *     could not be reopened. It must call {@link #giveUp}, unless the writer is to wait for its bookies.
      * @param onEnd called once when the chain has stopped and failed the batches in flight. Its arguments are a factory
      *     for the failures of later requests, and the failure of {@link BatchingWriter#closed} or null.
      */
@@ -190,7 +191,6 @@ final class SegmentChain implements OwnerLease.Listener {
                 && to.writable();
     }
 
-    /** Returns the number of batches in flight. */
     int inFlight() {
         return current == null ? 0 : current.inFlight();
     }
@@ -201,8 +201,8 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /**
-     * Returns whether batches have waited for their bookies beyond the timeout, during a metadata outage and within the
-     * lease.
+     * Returns whether the batches in flight have exceeded the stall timeout while the metadata store is unreachable and
+     * the owner's lease is still valid. The writer can then continue as soon as its bookies respond.
      */
     boolean isStalledByOutage() {
         return stalled
@@ -298,7 +298,7 @@ final class SegmentChain implements OwnerLease.Listener {
         closeIfIdle();
     }
 
-    /** Must be called while no batch is in flight, because all requests fail as not applied. */
+    /** Stops the writer if the stream has lost its name. No batch may be in flight: all fail as not applied. */
     private boolean endIfNameLost() {
         boolean lost = env.binding().isLost(knownMetadata());
         if (lost) {
@@ -350,7 +350,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /**
      * Stops the idle writer of a proxy after a takeover, so that its next append is redirected instead of having an
-     * unknown outcome.
+     * unknown outcome. Otherwise rolls the segment if a compaction or archiving of its records has been requested.
      */
     private void onMetadataRead(StreamMetadata latest) {
         env.binding().isLost(latest);
@@ -422,7 +422,7 @@ final class SegmentChain implements OwnerLease.Listener {
             state = State.REPAIRING;
             ifStillOwner(() -> {
                 if (closing) {
-                    // A deletion makes the owner close its writer, and can fence the ledger before that has ended.
+                    // Expected during a deletion, which can fence the ledger before the owner has closed its writer.
                     LOG.debug("stream={} was fenced while closing: {}", env.name(), failure.getMessage());
                 } else {
                     LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
@@ -725,8 +725,8 @@ final class SegmentChain implements OwnerLease.Listener {
                         metadata -> {
                             StreamException refusal = env.mutations().ownerRefusal(metadata);
                             MetadataRollback rollback = MetadataRollback.between(known, metadata);
-                            // A proxy repeats appends by name in the next stream of that name, so it must learn which
-                            // were stored.
+                            // A proxy retries appends by name, so they could reach a new stream of the same name. Let
+                            // one repair proceed on the deleted stream, to learn which appends were stored.
                             boolean resolves = env.binding().isLost(metadata)
                                     && refusal instanceof StreamException.Deleted
                                     && state == State.REPAIRING

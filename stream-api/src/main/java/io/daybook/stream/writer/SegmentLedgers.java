@@ -267,7 +267,7 @@ public final class SegmentLedgers {
                 || failure instanceof LedgerException.NoSuchLedger;
     }
 
-    /** A recovery with the outdated ensembles of restored metadata can miss acknowledged entries. */
+    /** Returns the failure for a recovery that missed acknowledged entries, as it can with restored, old ensembles. */
     static StreamException.DataLost shortened(SegmentWriter segment, long lastEntry) {
         return new StreamException.DataLost(
                 "ledger %s was recovered up to entry %d although entry %d was acknowledged, as after a metadata restore"
@@ -349,8 +349,8 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Deletes a ledger as the other overload does, but fails with Unavailable once {@code sameSession} is false. In a later session of the
-     * metadata store, the stream may have been restored from a backup, and may use the ledger again.
+     * Deletes an unused ledger of {@code stream}, but fails with Unavailable once {@code sameSession} is false. In a
+     * later session of the metadata store, the stream may have been restored from a backup and use the ledger again.
      */
     public static CompletableFuture<Void> delete(
             LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options, BooleanSupplier sameSession) {
@@ -391,9 +391,9 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Throws NoSuchLedger unless the ledger's custom metadata names {@code stream}.
-     * Stream metadata can outlive a cluster that is initialized again at the same ZooKeeper path. Ledger ids then
-     * restart at 0, so the id in a segment may refer to a ledger that another stream is using.
+     * Throws NoSuchLedger unless the ledger's custom metadata names {@code stream}. Stream metadata can outlive a
+     * cluster that is initialized again at the same ZooKeeper path. Ledger ids then restart at 0, so the id in a
+     * segment may refer to a ledger that another stream is using.
      */
     private static void checkOwner(StreamId stream, LedgerId ledger, LedgerMetadata metadata) {
         if (!Arrays.equals(metadata.custom().get(STREAM), toBytes(stream.value()))) {

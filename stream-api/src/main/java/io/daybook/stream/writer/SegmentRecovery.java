@@ -55,7 +55,7 @@ public final class SegmentRecovery {
     private final StreamMetadata metadata;
     private final Deadline lostProducersDeadline;
 
-    /** @param store gives access to the copies of closed segments; null to read only ledgers */
+    /** @param store gives access to the archive copies of closed segments; null to read only ledgers */
     public SegmentRecovery(
             @Nullable StreamMetadataStore store,
             LedgerClient ledgers,
@@ -202,9 +202,7 @@ public final class SegmentRecovery {
         });
     }
 
-    /**
-     * Tries {@code entry} and a few entries before it. Fails with {@code original} if none of them has the final state.
-     */
+    /** Tries {@code entry} and a few entries before it. Fails with {@code original} if none has the final state. */
     private Promise<Tail> stepBack(SegmentInfo segment, long entry, Deadline deadline, Exception original) {
         if (entry < 0 || segment.lastEntry() - entry > STEP_BACK_ENTRIES_MAX || deadline.expired(clock)) {
             return loop.failed(original);

@@ -61,7 +61,7 @@ final class SegmentRoller {
 
     // The pending results of explicit roll() calls.
     private final ArrayDeque<Promise<Void>> requests = new ArrayDeque<>(0);
-    // Whether the successor was prepared for those calls. They then wait until the metadata shows the roll.
+    // Whether the successor was prepared for a roll() call. Such calls complete only once the metadata shows the roll.
     private boolean preparedOnRequest;
     private final ArrayDeque<Promise<Void>> unrecordedRequests = new ArrayDeque<>(0);
     private long pausedUntilNanos;
@@ -129,7 +129,7 @@ final class SegmentRoller {
         consider();
     }
 
-    /** Takes note of a new current segment, before any batch is sent to it. */
+    /** Records the new current segment. Must be called before any batch is sent to it. */
     void onSwitching(SegmentWriter segment, StreamConfig config, String name) {
         successor = null;
         current = segment;
@@ -137,7 +137,7 @@ final class SegmentRoller {
         segmentName = name;
     }
 
-    /** Completes the requests, which the new segment satisfies even if a repair has created it. */
+    /** Completes the pending roll requests. Any new segment satisfies them, even one that a repair has created. */
     void onSwitched(SegmentWriter segment, String name) {
         // The segment may have been prepared before the configuration changed.
         considerIn(
@@ -201,7 +201,7 @@ final class SegmentRoller {
         SegmentWriter segment = Objects.requireNonNull(current);
         timer = loop.schedule(nanos, () -> {
             if (segment == current && task != Task.STOPPED) {
-                // The timer is set first, because a roll that must wait replaces it with an earlier one.
+                // Schedule the next check first, so that consider() can replace it with an earlier retry.
                 considerIn(Math.max(segment.nanosToNextAge(loop.clock().nanos()), RETRY_NANOS));
                 consider();
             }
@@ -224,7 +224,10 @@ final class SegmentRoller {
         });
     }
 
-    /** During a metadata outage, a successor whose bookies have failed, or do not know it, could store nothing. */
+    /**
+     * Rolls only if the successor can store entries. During a metadata outage it cannot if its bookies have failed, or
+     * have not loaded its ledger metadata.
+     */
     private void rollIfUsable(Successor ready) {
         task = Task.CHECKING;
         Futures.whenDone(ready.ledger().canAppend(), loop, (usable, failure) -> {
@@ -239,7 +242,7 @@ final class SegmentRoller {
         });
     }
 
-    /** Notes that the chain is about to store the end of a segment. It calls {@link #finishTask} afterwards. */
+    /** Notes that the chain is about to store the end of a segment. The chain calls {@link #finishTask} afterwards. */
     void startRecording() {
         if (task != Task.STOPPED) {
             task = Task.RECORDING;

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /** Opens the stream writers of one direct client, and holds the resources that they share. Thread-safe. */
 public final class StreamWriters {
-    /** Limits the rolls that size or age triggers, of all writers together. */
+    /** Limits the rate of rolls by size or age, across all writers of this client. */
     private static final int ROLLS_PER_SECOND = 20;
 
     private static final Logger LOG = LoggerFactory.getLogger(StreamWriters.class);
@@ -97,7 +97,7 @@ public final class StreamWriters {
         return settings.ownerLease();
     }
 
-    /** While set, all writers and acquisitions fail with Unavailable, and release their streams without the bookies. */
+    /** While cut off from the bookies, all writers and acquisitions fail with Unavailable and release their streams. */
     public void setCutOff(boolean next) {
         cutOff = next;
         if (next) {
@@ -106,7 +106,7 @@ public final class StreamWriters {
         }
     }
 
-    /** Runs an {@link OwnerlessRecovery} if the stream needs one. Callers share it while it runs, and for a backoff if it fails. */
+    /** Runs an {@link OwnerlessRecovery} if needed. Concurrent callers share it, and a failure is cached for 15 s. */
     public Promise<Void> recoverIfOwnerless(StreamId stream) {
         Loop loop = loops.of(stream.value());
         return Async.on(loop, () -> {
@@ -132,12 +132,12 @@ public final class StreamWriters {
         return writer == null ? 0 : writer.committedTail();
     }
 
-    /** Returns the stream of the open writer that is bound to {@code name}, or null. The stream may have lost that name. */
+    /** Returns the stream of the open writer bound to {@code name}, or null. The stream may have lost that name. */
     public @Nullable StreamId boundStream(String name) {
         return boundStreams.get(name);
     }
 
-    /** Returns what this client's writer of {@code stream} knows, or null if there is none. Must be called on the stream's loop. */
+    /** Returns the metadata that this client's writer has, or null without a writer. Call on the stream's loop. */
     public @Nullable OwnedMetadata ownedMetadata(StreamId stream) {
         BatchingWriter writer = writers.get(stream);
         return writer == null ? null : writer.metadata();

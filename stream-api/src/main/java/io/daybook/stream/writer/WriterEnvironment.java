@@ -60,7 +60,6 @@ record WriterEnvironment(
         return clock.latestMillis();
     }
 
-    /** Returns the failure for requests to a closed writer. */
     StreamException closedFailure(Outcome outcome) {
         return new StreamException.Closed(outcome, "the writer of stream %s was closed; open another".formatted(name));
     }
