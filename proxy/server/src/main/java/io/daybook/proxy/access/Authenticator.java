@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * tokens or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
  */
 public final class Authenticator implements AutoCloseable {
-    /** An authenticator with authentication turned off. */
     public static final Authenticator DISABLED = new Authenticator(AccessConfig.NONE, false, SystemClock.INSTANCE);
 
     private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
@@ -223,10 +222,7 @@ public final class Authenticator implements AutoCloseable {
         return request;
     }
 
-    /**
-     * Returns the failure for a caller whose only credential is a certificate without an identity, and writes it to the
-     * audit log.
-     */
+    /** Audits and returns the failure for a caller whose only credential is a certificate without an identity. */
     public StreamException rejectCertificate(String problem, String remoteAddress) {
         return auditDenial("?", remoteAddress, new StreamException.Unauthenticated(Outcome.NOT_APPLIED, problem));
     }

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the {@link OwnerCheck} of fetches that have nothing to send yet, so that more of them share it.
+ * Delays the {@link OwnerCheck} of fetches that have nothing to send yet, so that more fetches share one check.
  *
  * <p>Thread safety: thread-safe. The pending result is confined to the loop.
  */
@@ -22,7 +22,7 @@ public final class DeferredCheck {
     private final Supplier<CompletableFuture<Boolean>> check;
     private final Loop loop;
     private final AtomicInteger fetches = new AtomicInteger();
-    // The result of the next check, until it starts.
+    // The result of the scheduled check, or null if no check is waiting to start.
     private @Nullable Promise<Boolean> pending;
     private Runnable cancelTimer = () -> {};
 
@@ -36,7 +36,7 @@ public final class DeferredCheck {
         fetches.addAndGet(delta);
     }
 
-    /** Returns whether the proxy is busy, and a fetch with these limits would wait for longer than the check anyway. */
+    /** Returns whether to defer a fetch's check: the proxy is busy, and the fetch may wait longer than the delay. */
     public boolean suits(int bytesMin, Duration waitMax) {
         return fetches.get() >= FETCHES_MIN && bytesMin > 0 && waitMax.compareTo(DELAY) > 0;
     }

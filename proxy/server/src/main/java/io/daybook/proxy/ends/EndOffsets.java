@@ -23,26 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the ends of streams. The tail that readers see is not enough, because the bookies learn of an acknowledgement
- * late, or never if the writer crashes. {@link EndState} says which process knows the end.
+ * Finds the {@link End} of a stream, which includes every acknowledged record. The tail that readers see can be lower,
+ * because the bookies learn of an acknowledgement late, or never if the writer crashes.
  *
  * <p>A single request uses {@link #latest}. A consumer that needs the end with every fetch uses a {@link Watermark},
- * which relies on a cached description. For each fetch, {@link #confirmOwners} checks that no writer has been missed.
+ * which caches the stream's description (its {@link StreamInfo}). Each fetch calls {@link #confirmOwners} to check that
+ * no cached description has missed a new writer.
  *
  * <p>Thread safety: thread-safe.
  */
 public final class EndOffsets implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EndOffsets.class);
 
-    /** Twice the default age at which Kafka clients refresh their metadata. */
+    /** How long {@link #expectConsumers} keeps a watermark: twice Kafka's default {@code metadata.max.age.ms}. */
     private static final Duration DISCOVERY_TIME = Duration.ofMinutes(10);
 
-    /** How many recoveries and barriers run concurrently. Streams with waiting appends must not queue behind them. */
+    /** Limits the recoveries and barriers for fetches, so that streams with waiting appends do not queue behind. */
     private static final int RECOVERIES_MAX = 16;
 
     /** The requests to the owner of a stream. */
     public interface Owners {
-        /** Writes to the stream, and completes with its end. Acquires the stream if it has no live owner. */
+        /** Writes a barrier through the owner, and completes with the end. Acquires a stream without a live owner. */
         CompletableFuture<Long> barrier(StreamInfo stream);
 
         /** Completes with the offset after the records that another proxy's writer has acknowledged. */
@@ -95,8 +96,8 @@ public final class EndOffsets implements AutoCloseable {
     }
 
     /**
-     * Checks whether an offset is beyond the end of a stream. A consumer gives up such an offset, so no cache takes
-     * part: a cached tail can come from bookies that the writer has replaced. Fails with Deleted or Unavailable.
+     * Checks whether an offset is beyond the end of a stream. A consumer discards such an offset, so the check bypasses
+     * all caches: a cached tail can come from bookies that the writer has replaced. Fails with Deleted or Unavailable.
      */
     public CompletableFuture<Boolean> isBeyondEnd(LogStream stream, long offset) {
         LogStream uncached = components.namespace().stream(stream.name(), stream.id(), OptionalLong.empty());
@@ -124,7 +125,7 @@ public final class EndOffsets implements AutoCloseable {
                         }));
     }
 
-    /** Starts the check whose result a fetch passes to its watermarks. Never fails. */
+    /** Runs an {@link OwnerCheck} for one fetch. Pass the result to {@link Watermark#query}. Never fails. */
     public CompletableFuture<Boolean> confirmOwners() {
         return sources.ownerCheck().check();
     }
@@ -151,7 +152,8 @@ public final class EndOffsets implements AutoCloseable {
     }
 
     /**
-     * Keeps the offsets of a new stream known, because running consumer groups may first ask for them during an outage.
+     * Caches the offsets of a new stream for a while, because a running consumer group may first request them during an
+     * outage of the metadata store.
      */
     public void expectConsumers(LogStream stream) {
         Watermark watermark = acquire(stream);
@@ -172,10 +174,11 @@ public final class EndOffsets implements AutoCloseable {
     }
 
     /**
-     * Returns the result of a lookup. If that is slow, and the stream is idle and confirmed to be unchanged, derives
-     * the result from its last description. Only the metadata store can describe a stream without an open segment.
+     * Returns the result of {@code lookup}, or falls back to applying {@code derive} to the last description. The
+     * fallback applies if the lookup is slow, and the stream has no open segment and is confirmed to be unchanged. Such
+     * a stream needs it because only the metadata store can describe the stream.
      *
-     * @param needsEnd whether the result must include all records; otherwise it needs no confirmation during an outage
+     * @param needsEnd whether the result must include all records; if false, an outage waives the confirmation
      */
     public <T> CompletableFuture<T> orLastKnown(
             LogStream stream, CompletableFuture<T> lookup, boolean needsEnd, Function<StreamInfo, T> derive) {

@@ -6,43 +6,41 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import java.util.function.Predicate;
 
-/** Which process knows the end of a stream, according to a description of that stream. All methods are pure. */
+/** Which process knows the end of a stream, according to the stream's {@link StreamInfo}. All methods are pure. */
 enum EndState {
-    /** No record can be appended without a change of the metadata, which therefore has the end. */
+    /** The metadata contains the end, because no record can be appended until the metadata changes. */
     NO_OPEN_SEGMENT,
 
-    /** A writer without a proxy cannot be asked. The bookies' tail applies, which can lag. */
+    /** The owner is a client without a proxy, which cannot be asked. The bookies' tail is used, and can lag. */
     DIRECT_WRITER,
 
     /** This proxy's writer knows the end, unless it is opening or closing. */
     OWNED_HERE,
 
-    /** The owner is asked, even if it has no segment yet, because it can start one at any time. */
+    /** Another running proxy is the owner. It is asked even without an open segment, as it may start one any time. */
     OWNED_BY_PROXY,
 
     /** The owning proxy has failed. Acquiring the stream recovers its open segment. */
     OWNER_GONE,
 
-    /**
-     * A writer has given up and left a segment open. It is recovered without a claim, because that writer may return.
-     */
+    /** A writer has stopped and left a segment open. Recovery must not claim the stream: the writer may return. */
     ABANDONED;
 
     /** How far a description can be trusted, from least to most. */
     enum Freshness {
-        /** A change has been reported since. */
+        /** The metadata store has reported a change since the description was read. */
         CHANGED,
 
         /** Notifications have been lost since, so an {@link OwnerCheck} says nothing about it. */
         UNCOVERED,
 
-        /** No writer has been missed, but another change may have been, such as a truncation. */
+        /** The {@link OwnerCheck} rules out a missed writer, but not other missed changes, such as a truncation. */
         COVERED,
 
         CURRENT
     }
 
-    /** The next step towards the end, if this proxy's writer does not know it. */
+    /** The next step in finding the end, if this proxy's own writer does not know the end. */
     enum Step {
         USE_DESCRIPTION,
         ASK_OWNER,

@@ -15,9 +15,9 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * Asks the bookies whether a stream has had a new writer since it was described. This needs neither the metadata store nor
- * other proxies, because an ack quorum of bookies has seen the epoch of every acknowledged record. Concurrent callers
- * share their requests.
+ * Asks the bookies whether a stream has had a new writer since its metadata was read. This needs neither the metadata
+ * store nor other proxies, because an ack quorum of bookies has seen the epoch of every acknowledged record. Concurrent
+ * callers share their requests.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
@@ -27,16 +27,19 @@ final class EpochCheck {
         UNCHANGED,
         /** A later writer has started a segment. */
         SUPERSEDED,
-        /** No bookie has reported a later writer, but an ack quorum is new, has restarted, is silent or keeps no epochs. */
+        /**
+         * No later writer was reported, but enough bookies for an ack quorum are new, restarted, silent or keep no
+         * epochs, so one may exist.
+         */
         INCOMPLETE,
         /** No bookie has responded. */
         UNREACHABLE
     }
 
     /**
-     * One check.
+     * The question about one stream.
      *
-     * @param newEpoch the lowest epoch that the caller does not expect a ledger to have
+     * @param newEpoch the lowest epoch that would indicate a new writer
      * @param sinceNanos the time from which the caller may have missed changes
      */
     record Query(StreamId stream, long newEpoch, int ackQuorum, long sinceNanos) {}
@@ -94,7 +97,7 @@ final class EpochCheck {
         survey.onComplete(
                 responses -> {
                     if (loop.clock().nanos() - startNanos >= StreamEpochs.Survey.DELAY_MAX.toNanos()) {
-                        // This process has been paused, so the next round asks again.
+                        // The survey may lack new bookies, for example after a pause of this process, so repeat it.
                         waiting.addAll(waiters);
                         return;
                     }

@@ -7,9 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Keeps the metadata of all segments of the partitions that are being fetched, so that another consumer can start at
- * their beginning during an outage of the metadata store. Partitions start one at a time, so that the consumers that
- * arrive after a failover cause no burst of reads.
+ * Caches the metadata of all segments of the partitions that are being fetched, so that another consumer can read them
+ * from the beginning during an outage of the metadata store. Prefetching starts for one partition at a time, so that
+ * the consumers that arrive after a failover cause no burst of reads.
  *
  * <p>Thread safety: thread-safe. The state is confined to the loop.
  */
@@ -25,7 +25,7 @@ final class HistoryPrefetcher {
         this.loop = loop;
     }
 
-    /** Keeps the metadata of a stream until the result is run. */
+    /** Queues a stream for prefetching, and returns a callback that stops the prefetching. */
     Runnable add(LogStream stream) {
         Object key = new Object();
         if (stream instanceof MetadataCache.Prefetching cached) {

@@ -8,13 +8,14 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Decides from the bookies' reports whether a silent proxy may be beyond a network partition, where it has the metadata
- * store and bookies. Otherwise it hangs, or has lost the metadata store too.
+ * Decides, while this proxy lacks the metadata store, whether a peer that ignores pings may be on the other side of a
+ * network partition and still reach the store and bookies. Otherwise the peer is assumed to hang, or to lack the store
+ * too. The evidence comes from surveys, which ask all bookies for their connection state.
  *
  * <p>Thread safety: confined to the main loop, except for {@link #mayBeIsolated}.
  */
 final class IsolationCheck {
-    /** A bookie can miss a survey. */
+    /** How many consecutive surveys must suggest a partition, because a healthy bookie can miss one. */
     private static final int SURVEYS_MIN = 3;
 
     private static final int USUAL_ACK_QUORUM = 2;
@@ -34,7 +35,7 @@ final class IsolationCheck {
         isolated = false;
     }
 
-    /** Notes that no proxy is silent during an outage. */
+    /** Clears the suspicion because no peer is silent, but keeps the start time of the outage. */
     void onProxiesResponded(long nowNanos) {
         long start = startNanos.orElse(nowNanos);
         reset();
@@ -47,6 +48,8 @@ final class IsolationCheck {
         startNanos = OptionalLong.of(startNanos.orElse(nowNanos));
         boolean noticed = nowNanos - startNanos.getAsLong() >= sessionTimeout.toNanos();
         List<Connection> reachable = bookies.reachable();
+        // Signs of a partition: two bookies, or half of them, are unreachable; a bookie still has the store after its
+        // session timeout; or no peer responds, and no bookie reports its connection.
         boolean suspected = bookies.bookies() - reachable.size() >= Math.min(USUAL_ACK_QUORUM, reachable.size())
                 || (noticed && reachable.contains(Connection.CONNECTED))
                 || (!anyProxyResponds && reachable.stream().allMatch(Connection.UNKNOWN::equals));

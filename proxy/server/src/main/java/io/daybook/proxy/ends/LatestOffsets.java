@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Finds the end of a stream from a new description. Unlike a {@link Watermark}, that costs a request to the metadata
- * store, or a write by the owner.
+ * Finds the end of a stream without relying on a {@link Watermark}. Each query therefore costs a request to the
+ * metadata store, or a barrier write by the owner.
  *
  * <p>Thread safety: thread-safe. The state of each stream is confined to its loop.
  */
@@ -53,7 +53,7 @@ final class LatestOffsets {
         return EndState.of(info, components.namespace().registry().instanceId(), components.owned()::isRunning);
     }
 
-    /** Finds the end of a stream that was described after the request had arrived. */
+    /** Finds the end of a stream. {@code info} must have been read after the client's request arrived. */
     CompletableFuture<End> confirm(StreamInfo info, Supplier<CompletableFuture<StreamInfo>> describe) {
         return stateOf(info) == EndState.ABANDONED
                 ? metadata.recoverIfOwnerless(info.id())

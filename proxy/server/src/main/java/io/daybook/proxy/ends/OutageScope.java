@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether the other proxies have lost the metadata store too. If only this one has, they see its registration
- * end, which their pings report as a {@linkplain PingResult#changes change}. For a proxy that does not respond, an
- * {@link IsolationCheck} decides.
+ * Finds out whether an outage of the metadata store affects only this proxy, or the other proxies too. A peer that
+ * still has the store sees this proxy's registration end, and then reports more {@link PingResult#changes} in its ping
+ * responses. For a peer that does not respond, an {@link IsolationCheck} decides.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
@@ -41,8 +41,8 @@ public final class OutageScope implements AutoCloseable {
     private final OwnerCheck owners;
     private final Loop loop;
     private final PeriodicTask checks;
-    // The first response of each proxy after this one has lost its connection. If a later response counts more changes,
-    // that proxy still has the metadata store. An earlier response could lack changes from before a shared outage.
+    // Each peer's first ping response since this proxy lost the store. A peer that later reports more changes still has
+    // the store. A response from before the loss would not do: changes just before a shared outage would count.
     private final Map<String, PingResult> baseline = new LinkedHashMap<>();
     private long gapsAtBaseline;
     private volatile boolean othersAdvance;
@@ -60,7 +60,7 @@ public final class OutageScope implements AutoCloseable {
         checks.start(INTERVAL);
     }
 
-    /** Returns whether this proxy has lost the metadata store, and another has used it since. */
+    /** Returns whether this proxy has lost the metadata store, and another proxy has used the store since. */
     boolean isOnlyThisCutOff() {
         return othersAdvance && metadata.areEventsInterrupted();
     }
@@ -81,7 +81,7 @@ public final class OutageScope implements AutoCloseable {
 
     private Promise<Void> check() {
         boolean disconnected = metadata.areEventsInterrupted();
-        // The connection can also return briefly between two checks.
+        // A new gap in the notifications means that the connection may have returned briefly between two checks.
         if (!disconnected || owners.gaps() != gapsAtBaseline) {
             isolation.reset();
             baseline.clear();
@@ -126,7 +126,7 @@ public final class OutageScope implements AutoCloseable {
                         loop.clock().nanos()));
     }
 
-    /** Returns whether a proxy has started or has seen a change. One that has stopped or stalled has not. */
+    /** Returns whether a peer has started or seen a change between two pings. False for a stopped or stalled peer. */
     static boolean hasNewChanges(PingResult before, PingResult now) {
         return !now.equals(PingResult.REFUSED)
                 && !(now.instanceId().equals(before.instanceId()) && now.changes() == before.changes());

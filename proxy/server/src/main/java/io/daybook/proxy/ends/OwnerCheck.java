@@ -17,10 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Confirms that no stream has got a new writer without this proxy being notified. A bookie looks a ledger up before it
- * stores an entry, which changes its {@linkplain StreamEpochs#version version}. If all versions are as before, nothing was
- * missed. Otherwise, or if a bookie reports none, one request to the metadata store flushes its notifications. Concurrent
- * callers share both steps.
+ * Confirms that this proxy has been notified of every new writer of any stream. A bookie looks up a new ledger before
+ * it stores an entry, which changes the bookie's {@linkplain StreamEpochs#version version}. If no version has changed,
+ * no writer was missed. Otherwise, or if a version is unknown, the check <em>flushes</em>: it waits for the metadata
+ * store to deliver its pending notifications. Concurrent callers share both steps.
+ *
+ * <p>A <em>gap</em> is a period in which notifications may have been lost, such as a disconnection.
  *
  * <p>Thread safety: thread-safe. The state is changed on the main loop.
  */
@@ -40,7 +42,7 @@ final class OwnerCheck implements AutoCloseable {
     private volatile long gapsAtFlush;
     // When the latest successful check started.
     private volatile long confirmedNanos;
-    // The bookies' versions before a flush.
+    // The bookies' versions that a completed flush covers, because they were read before it started.
     private List<Long> flushed = List.of();
     private volatile boolean failing;
 
@@ -62,13 +64,13 @@ final class OwnerCheck implements AutoCloseable {
         return failing ? attempt() : loop.completed(true);
     }
 
-    /** Returns the time from which changes may be unreported, for metadata that was read at that time and number of {@link #gaps}. */
+    /** Returns since when changes may have been missed, for metadata read at this time and count of {@link #gaps}. */
     long unwatchedSince(long readNanos, long gapsAtRead) {
         long confirmed = confirmedNanos;
         return covers(gapsAtRead) && confirmed - readNanos > 0 ? confirmed : readNanos;
     }
 
-    /** Finds out quickly whether all writers that have stored a record are confirmed to be reported. Never fails. */
+    /** Completes with whether {@link #confirm} succeeds in time, or immediately with false if {@link #isFailing}. */
     CompletableFuture<Boolean> check() {
         return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
     }
@@ -91,7 +93,7 @@ final class OwnerCheck implements AutoCloseable {
                 });
     }
 
-    /** Completes once all writers that have stored a record have been reported, or fails with the metadata store. */
+    /** Completes once this proxy knows of every writer that has stored a record. Fails if a needed flush fails. */
     Promise<Boolean> confirm() {
         return Async.on(loop, () -> {
             long startNanos = loop.clock().nanos();
@@ -142,9 +144,9 @@ final class OwnerCheck implements AutoCloseable {
         return gaps.get();
     }
 
-    /** Returns whether the checks apply to metadata that was read at that number of {@link #gaps}. */
+    /** Returns whether a successful check vouches for metadata that was read at this count of {@link #gaps}. */
     boolean covers(long gapsAtRead) {
-        // A flush does not repeat lost notifications.
+        // A flush does not resend lost notifications, so it says nothing about metadata from before a gap.
         return gapsAtRead >= gapsAtFlush;
     }
 

@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the end of one stream for every fetch, from its last description. A fetch has two steps:
+ * Finds the end of one stream for every fetch, from a cached description ({@link StreamInfo}). A fetch has two steps:
  *
  * <ol>
  *   <li>Confirm that the description names the current owner. The fetch's {@link OwnerCheck} does that for all streams
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class Watermark {
     private static final Logger LOG = LoggerFactory.getLogger(Watermark.class);
 
-    /** How long a lookup waits for the metadata of an idle stream. */
+    /** How long {@link #orLastKnown} waits for a lookup before it considers the cached description. */
     private static final Duration IDLE_LOOKUP_TIMEOUT = Duration.ofSeconds(1);
 
     /** How long a description is current if the metadata store does not report all changes. */
@@ -72,7 +72,7 @@ public final class Watermark {
         SUPERSEDED
     }
 
-    /** A description, with the numbers of reported changes and of gaps, and the time, when it was requested. */
+    /** A cached description, with the values of the change counter, gap counter and clock when it was requested. */
     private record Description(
             StreamInfo info, EndState state, long changes, long gaps, long nanos, AtomicReference<Status> status) {}
 
@@ -169,7 +169,10 @@ public final class Watermark {
 
     // ---- confirming the owner
 
-    /** Without notifications, the check of the owners misses a deletion, and the next segment of a direct writer. */
+    /**
+     * Returns whether the fetch's {@link OwnerCheck} suffices for this stream. While notifications are interrupted,
+     * that check misses a deletion, and the next segment of a direct writer.
+     */
     private boolean knowsOwner(boolean ownersConfirmed) {
         Description known = last;
         return ownersConfirmed
@@ -186,7 +189,7 @@ public final class Watermark {
             if (confirmed) {
                 return resolve(TRANSITION_CHECKS_MAX);
             }
-            // The bookies of an open segment can describe its stream, unless it is fenced.
+            // The bookies of an open segment can describe the stream, unless the segment is fenced.
             if (known.status().get() == Status.SUPERSEDED || !EndState.hasEnded(known.info())) {
                 return describeAndAsk(TRANSITION_CHECKS_MAX);
             }
@@ -202,12 +205,13 @@ public final class Watermark {
     private Promise<Boolean> confirmWithBookies(Description known) {
         StreamInfo info = known.info();
         boolean idle = EndState.hasEnded(info);
-        // If other proxies have the metadata store, they can serve the consumers, and would notice a deletion.
+        // Refuse if only this proxy lacks the metadata store: the others can serve consumers, and notice a deletion.
         if (known.status().get() == Status.SUPERSEDED
                 || (idle && sources.outages().isOnlyThisCutOff())) {
             return loop.completed(false);
         }
-        // An owner that will not be asked, such as a direct writer, may start its first segment in the described epoch.
+        // An owner that is never asked, such as a direct writer, may start its first segment without a new epoch. A
+        // ledger of the described epoch then also counts as a change.
         boolean mayStart = idle
                 && (known.state().isConclusive() || stateOf(info).isConclusive())
                 && !info.sealed()
@@ -251,13 +255,19 @@ public final class Watermark {
         return known.state().next(freshness, known.status().get() == Status.RECHECK_OVERDUE);
     }
 
-    /** The description must name this proxy, because a writer notices a takeover late. */
+    /**
+     * Returns the end that this proxy's writer knows, or null. The description must name this proxy as the owner,
+     * because a writer notices a takeover late.
+     */
     private @Nullable End ownEnd(StreamInfo info) {
         long own = acknowledgedHere(info);
         return isOwnedHere(info) && own >= info.tail() ? new End(own, true) : null;
     }
 
-    /** This proxy can acquire a stream and append to it before it is notified of that acquisition. */
+    /**
+     * Returns the described tail, or the tail of this proxy's writer if that is later. This proxy can acquire a stream
+     * and append to it before the metadata store reports the acquisition.
+     */
     private End describedEnd(StreamInfo info, EndState state) {
         return new End(Math.max(info.tail(), acknowledgedHere(info)), state != EndState.DIRECT_WRITER);
     }
@@ -319,7 +329,7 @@ public final class Watermark {
         });
     }
 
-    /** Determines the state again, because the owner may have failed since the description. */
+    /** Gets the end from the source that knows it. Recomputes the state, as the owner may have failed meanwhile. */
     private Promise<End> ask(StreamInfo info, int checksLeft) {
         End own = ownEnd(info);
         if (own != null) {
@@ -328,7 +338,7 @@ public final class Watermark {
         EndState state = stateOf(info);
         return switch (state) {
             case NO_OPEN_SEGMENT, DIRECT_WRITER -> loop.completed(describedEnd(info, state));
-            // The writer is opening or closing. A barrier would acquire a stream again that is being released.
+            // The writer is opening or closing, so wait. A barrier would reacquire a stream that is being released.
             case OWNED_HERE ->
                 checksLeft > 0
                         ? Async.delay(loop, TRANSITION_BACKOFF).thenCompose(due -> resolve(checksLeft - 1))

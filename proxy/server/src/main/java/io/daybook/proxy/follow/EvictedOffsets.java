@@ -8,7 +8,7 @@ import io.daybook.stream.StreamInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The offsets of a stream that a reader knows to be only in the archive. Confined to the reader's loop. */
+/** Tracks which offsets of a stream are evicted, that is, stored only in the archive. Confined to the reader's loop. */
 final class EvictedOffsets {
     private static final Logger LOG = LoggerFactory.getLogger(EvictedOffsets.class);
 
@@ -23,7 +23,10 @@ final class EvictedOffsets {
         return isKnown() && offset < firstLocal;
     }
 
-    /** Starts a lookup, unless one is in flight. No read waits for it. After a failure, the next wait repeats it. */
+    /**
+     * Fetches the first offset that is still on the bookies in the background, unless a lookup is in flight. A failure
+     * is only logged; the reader calls this method again when it next has to wait.
+     */
     void lookUp(LogStream stream, Loop loop) {
         if (lookingUp) {
             return;

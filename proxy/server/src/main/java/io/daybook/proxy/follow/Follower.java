@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads are subject to two memory budgets. The private reader is charged to the budget for readers, and records are
  * delivered only when the memory for their response has been reserved. A read waits for memory in the same way as for
  * records, and returns no records if it times out. A follower that waits at the tail of the stream holds no memory of
- * either budget.
+ * either budget. An <em>archive turn</em> is a permit to hold reader memory while waiting for the archive.
  *
  * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread, with one {@code next} at a time.
  * All other state is confined to the loop.
@@ -67,7 +67,7 @@ final class Follower implements StreamReader {
     private long batchEnd = -1;
     private final EvictedOffsets evicted = new EvictedOffsets();
     private boolean hasArchiveTurn;
-    // Whether the private reader has returned records since it was opened, or since this follower got its turn.
+    // Whether the private reader has returned records since it was opened, or since it got an archive turn.
     private boolean productive;
 
     private TailShard.@Nullable FollowedStream joined;
@@ -196,7 +196,10 @@ final class Follower implements StreamReader {
         complete(read, records);
     }
 
-    /** Compaction moves the boundaries of batches, so the first batch from another source can repeat records. */
+    /**
+     * Drops already delivered records from the first batch. After a switch between the shared tail and a private
+     * reader, that batch can start before the offset, because compaction moves the boundaries of batches.
+     */
     private Records withoutOverlap(Records records) {
         if (batchEnd != offset
                 || records.batches().isEmpty()
@@ -259,10 +262,7 @@ final class Follower implements StreamReader {
         return tail;
     }
 
-    /**
-     * Closes the private reader as soon as the shared tail has the next offset, because an open reader prefetches
-     * records.
-     */
+    /** Closes the private reader, which would keep prefetching, as soon as the shared tail has the next offset. */
     private void switchToSharedTail() {
         if (closeReason != null || followed().failure() != null) {
             return;
@@ -400,7 +400,7 @@ final class Follower implements StreamReader {
             } else if (!productive) {
                 productive = true;
                 if (hasArchiveTurn) {
-                    // The download must not use up the time slice, or each turn would deliver only a part of its block.
+                    // Restart the time slice. If the download used it up, each turn would deliver only part of a block.
                     openedNanos = loop.clock().nanos();
                 }
             }
@@ -414,8 +414,8 @@ final class Follower implements StreamReader {
     }
 
     /**
-     * While others need memory, a reader that waits for the archive must get a turn. Otherwise it is closed, and queues
-     * for one.
+     * Handles an empty read while other followers wait for reader memory. If the offset is only in the archive, the
+     * follower takes an archive turn. If no turn is free, it closes its reader, and queues for a turn before reopening.
      */
     private void yieldIfEvicted() {
         if (closeReason != null || hasArchiveTurn || !isContended()) {
@@ -443,7 +443,7 @@ final class Follower implements StreamReader {
         }
     }
 
-    /** Returns whether other reads wait for something that this follower's reader holds. */
+    /** Returns whether other reads wait for reader memory, or for the archive turn that this follower holds. */
     private boolean isContended() {
         return readerMemory.budget().waiting() > 0
                 || (hasArchiveTurn && archiveTurn.budget().waiting() > 0);
@@ -458,7 +458,7 @@ final class Follower implements StreamReader {
         }
     }
 
-    /** While other followers wait for reader memory, an idle one may keep it only for a time slice. */
+    /** Returns how long an idle private reader stays open: only one time slice if other reads are waiting. */
     private long idleTimeoutNanos() {
         return isContended() ? TIME_SLICE_NANOS : IDLE_TIMEOUT_NANOS;
     }
@@ -493,7 +493,7 @@ final class Follower implements StreamReader {
         return Math.max(offset, knownTail);
     }
 
-    /** Returns what the shared tail knows now, also between reads. May be called from any thread. */
+    /** Returns the current head and tail of the stream, even between reads. May be called from any thread. */
     SharedTails.Progress progress() {
         SharedTail tail = lastSharedTail;
         return tail == null
@@ -522,10 +522,7 @@ final class Follower implements StreamReader {
                 Outcome.NOT_APPLIED, "the reader of stream %s was closed".formatted(stream.name()))));
     }
 
-    /**
-     * Releases all resources, and fails the current read and later ones with {@code reason}. Must be called on the
-     * loop.
-     */
+    /** Releases all resources, and fails the current and later reads with {@code reason}. Call it on the loop. */
     void close(StreamException reason) {
         if (closeReason != null) {
             return;

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a reader within the budget for readers. A search by time or txid can wait for the archive until the store times
- * out. It then releases its memory, so that an outage of the store does not block other reads. Its downloads are
- * charged to the archive's budget.
+ * Opens a reader within the memory budget for readers. A search by time or txid may have to wait for the archive. A
+ * slow search in a stream with evicted segments therefore releases its memory, so that an archive outage does not block
+ * other reads, and reopens the reader at the offset that it finds. Downloads are charged to the archive's budget.
  *
  * <p>Thread safety: an instance opens one reader, from any thread. Its state is confined to the loop.
  */
@@ -34,8 +34,8 @@ public final class ReaderOpening {
     private static final Duration SLOW_SEARCH = Duration.ofMillis(500);
 
     /**
-     * Downloads can queue for longer than the store's timeout. This limit precedes that of a request, whose error names
-     * no cause.
+     * Limits a search, whose downloads can queue for longer than the archive's own timeout. It is shorter than the
+     * request timeout, so that the client gets an error that names the archive.
      */
     private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(45);
 
@@ -48,10 +48,7 @@ public final class ReaderOpening {
     private Loop.@Nullable Timer timer;
     private boolean released;
 
-    /**
-     * @param reserve waits until {@code memory} has the size of a reader, and completes with false if that takes too
-     *     long
-     */
+    /** @param reserve reserves one reader's worth of {@code memory}, and completes with false after a timeout */
     public ReaderOpening(
             LogStream stream,
             ReaderOptions options,
@@ -105,7 +102,7 @@ public final class ReaderOpening {
         });
     }
 
-    /** The search keeps its memory until the stream can be described. */
+    /** Releases a slow search's memory if the stream has evicted segments. Retries if it cannot be described. */
     private void releaseIfEvicted(Promise<StreamReader> found) {
         Futures.whenDone(loop.<StreamInfo>adopt(stream.describe()), loop, (info, failure) -> {
             if (found.isDone()) {

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads existing records that the proxy inspects itself, within the budget for readers. While others need memory, it
- * waits for the archive only with a {@linkplain SharedTails#newArchiveTurn turn}.
+ * Reads records that the proxy inspects itself instead of delivering them, within the memory budget for readers. While
+ * other reads wait for memory, it needs a {@linkplain SharedTails#newArchiveTurn turn} to wait for the archive.
  *
  * <p>Thread safety: the methods may be called from any thread, each after the previous one has completed.
  */
@@ -61,7 +61,7 @@ public final class SearchReader implements AutoCloseable {
     }
 
     /**
-     * Reads the next records. Waits up to 10 s for them or for a turn, and another 10 s after it has queued for a turn.
+     * Reads the next records. Waits up to 10 s for records or an archive turn, and 10 s more after queuing for a turn.
      *
      * @return a future of {@link Records#NONE} after a timeout, in which case the caller must close this reader. It can
      *     also fail as {@link #open} does.

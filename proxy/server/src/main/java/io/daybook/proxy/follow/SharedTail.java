@@ -57,7 +57,6 @@ final class SharedTail {
     private boolean checkingOutage;
     private boolean closed;
 
-    /** A listener that is notified when the shared tail stops. */
     interface EndListener {
         /**
          * Reports that the positions of the followers may no longer be valid. Called before the waiting followers are
@@ -65,10 +64,7 @@ final class SharedTail {
          */
         void failed(Throwable failure);
 
-        /**
-         * Reports that the shared tail is closed. Unless it has failed, the followers can continue with private
-         * readers.
-         */
+        /** Reports that the shared tail is closed. Unless it failed, followers can continue with private readers. */
         void ended();
     }
 
@@ -137,8 +133,8 @@ final class SharedTail {
     /**
      * Handles a failed read. The metadata may be restored from a backup during an outage, and only a reader that was
      * opened before the outage can detect that. This reader is therefore kept after an Unavailable failure, while a
-     * request for the tail waits for the outage to end. If that request also fails with Unavailable, the followers
-     * that wait at the tail fail. Those that are catching up continue.
+     * request for the tail waits for the outage to end. If that request also fails with Unavailable, the followers that
+     * wait at the tail fail. Followers that are catching up continue.
      */
     private void onFailure(StreamReader from, Throwable failure) {
         if (closed || !(failure instanceof StreamException.Unavailable)) {
@@ -157,7 +153,7 @@ final class SharedTail {
         });
     }
 
-    /** Finds the end of an outage, which the reader of an idle stream does not report. */
+    /** Polls until the outage ends, because the reader of an idle stream returns no records that would show it. */
     private void checkOutageLater() {
         if (closed || outage == null || checkingOutage) {
             return;
@@ -173,7 +169,7 @@ final class SharedTail {
                 });
     }
 
-    /** Returns why followers at the tail should not wait for records, or null. */
+    /** Returns the failure to report to followers at the tail during an outage, or null if there is no outage. */
     @Nullable
     Throwable outage() {
         return outage;
@@ -275,10 +271,7 @@ final class SharedTail {
                 && offset >= (chunks.isEmpty() ? next : chunks.peek().first());
     }
 
-    /**
-     * Returns records from {@code offset} on, or null if none has arrived yet. {@link #has} must be true for the
-     * offset.
-     */
+    /** Returns records from {@code offset} on, or null if none has arrived yet. Requires {@code has(offset)}. */
     @Nullable
     Records take(long offset, int maxRecords, long maxBytes) {
         Iterator<Chunk> newestFirst = chunks.descendingIterator();
@@ -329,14 +322,11 @@ final class SharedTail {
         return new Records(List.of(), unread.getLast().content().endOfStream(), List.of(), selected);
     }
 
-    /**
-     * Registers a callback that runs once, when the reader has opened, records have arrived, or this tail is closed.
-     */
+    /** Registers a callback that runs once, when the reader opens, records arrive, or this tail is closed. */
     void await(Runnable callback) {
         waiting.add(callback);
     }
 
-    /** Removes a callback that was registered with {@link #await}. */
     void cancelAwait(Runnable callback) {
         waiting.remove(callback);
     }

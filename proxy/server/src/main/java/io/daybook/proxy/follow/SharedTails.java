@@ -79,7 +79,7 @@ public final class SharedTails implements AutoCloseable {
         this.namespace = namespace;
         this.loops = loops;
         this.memory = memory;
-        // A budget admits a request for more than half of its capacity early, so it needs at least two.
+        // A budget can overcommit for a request above half of its capacity, so one turn must be at most half.
         long turns = Math.max(2, memory.readers().capacity() / ProxyMemory.READER_BYTES / 4);
         this.archiveTurns =
                 new MemoryBudget("archive turns", turns, memory.readers().clock());
@@ -108,9 +108,10 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /**
-     * Returns an empty reservation, which has the size 1 while its reader may wait for the archive. The turns cover a
-     * quarter of the memory for readers, of which owned streams can borrow half, so a slow or hung store leaves some to
-     * other reads. A reader with a turn stays open, because a busy cache would drop its download before a retry.
+     * Returns an empty reservation for an <em>archive turn</em>: a permit to hold reader memory while waiting for the
+     * archive. Resize it to 1 to take the turn. All turns together cover a quarter of the reader memory, and owned
+     * streams can borrow half, so a hung archive leaves memory for other reads. A reader with a turn stays open while
+     * it waits, because a busy cache would drop its download before a retry.
      */
     public Reservation newArchiveTurn() {
         return archiveTurns.newReservation();
@@ -148,7 +149,7 @@ public final class SharedTails implements AutoCloseable {
                     long offset = reader.offset();
                     boolean contended = memory.readers().waiting() > 0;
                     if (contended) {
-                        // The reader has resolved the position. The follower waits for its turn when it reads.
+                        // Others need the memory, and the position is resolved. The follower reopens when it reads.
                         reader.close();
                         readerMemory.release();
                     }
@@ -193,7 +194,7 @@ public final class SharedTails implements AutoCloseable {
         shards.forEach(TailShard::close);
     }
 
-    /** While set, all followers fail with Unavailable, so that their clients move to another proxy. */
+    /** Sets whether this proxy is cut off from the bookies. If so, followers fail with Unavailable and move away. */
     public void setCutOff(boolean cutOff) {
         shards.forEach(shard -> shard.setCutOff(cutOff));
     }

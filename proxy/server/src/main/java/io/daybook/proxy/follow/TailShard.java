@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The followers and shared tails of the streams on one loop.
  *
- * <p>Thread safety: confined to the loop, except {@link #loop}, {@link #delivered}, {@link #shrinkLater}, {@link #setCutOff} and
- * {@link #close}.
+ * <p>Thread safety: confined to the loop, except {@link #loop}, {@link #delivered}, {@link #shrinkLater},
+ * {@link #setCutOff} and {@link #close}.
  */
 final class TailShard {
     private final Loop loop;
@@ -41,7 +41,7 @@ final class TailShard {
     /**
      * The limit for the buffered records of all shards together.
      *
-     * @param streams accounts for the followers and the state of their streams
+     * @param streams the memory that is charged for each follower and each followed stream
      * @param usedBytes the current total
      * @param shards the number of shards
      * @param onExceeded makes all shards shrink
@@ -71,9 +71,7 @@ final class TailShard {
             this.key = key;
         }
 
-        /**
-         * Returns why the current followers cannot continue, or null. Later followers of the stream are not affected.
-         */
+        /** Returns why the current followers cannot continue, or null. Later followers are not affected. */
         @Nullable
         Throwable failure() {
             return failure;
@@ -154,7 +152,7 @@ final class TailShard {
         return stored ? id + " stored" : id.toString();
     }
 
-    /** Adds a follower. If there is no memory for it, the result has a failure. */
+    /** Adds a follower to a stream. If memory is short, {@link FollowedStream#failure} of the result is set. */
     FollowedStream join(StreamId id, boolean stored) {
         String key = key(id, stored);
         FollowedStream followed = streams.get(key);

@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group stream, for one period in which this proxy owns it. The log keeps the folded state in memory, and bounds
- * the size of the stream with snapshots. Appends continue while a snapshot is written.
+ * Loads and writes one group stream (see {@link GroupLogs}) while this proxy owns it. The log keeps the last value of
+ * each key in memory, and bounds the size of the stream with snapshots. Appends continue while a snapshot is written.
  *
- * <p>The first failed load, append or barrier ends the log: all later calls fail, and {@link GroupLogs} reports the loss.
+ * <p>The first failed load, append or barrier ends the log: later calls fail, and {@link GroupLogs} reports the loss.
  *
  * <p>Thread safety: the public methods may be called from any thread. The state is confined to the stream's loop, on
  * which the futures complete.
@@ -39,13 +39,13 @@ public final class GroupLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(GroupLog.class);
 
-    /** How long after the start of a successful write the owner may respond from memory. */
+    /** How long a successful write, counted from its start, confirms the ownership without another barrier. */
     private static final long CONFIRMATION_NANOS = 1_000_000_000;
 
     /** After this time, clients of an owner that cannot reach the bookies should look for its successor. */
     private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(2);
 
-    /** What a barrier counts towards the next snapshot. It has no records, but the next owner must read its entry. */
+    /** The size that a barrier adds to {@link #logBytes}. It has no records, but the next owner reads its entry. */
     private static final int BARRIER_BYTES = 4 << 10;
 
     private final int index;
@@ -111,7 +111,7 @@ public final class GroupLog {
                         .thenApply(owned -> onLoaded(fold))));
     }
 
-    /** Missing records are lost only if this proxy still owns the stream. A successor may have truncated them. */
+    /** After a gap, confirms the ownership: if a successor has truncated the missing records, they are not lost. */
     private Promise<Void> checkOwnershipAfterGap(GroupLogFold fold) {
         if (fold.isComplete() || ended.isDone()) {
             return loop.completed(null);
@@ -168,8 +168,8 @@ public final class GroupLog {
     }
 
     /**
-     * Confirms that this proxy still owned the stream one second before this call, or later. That takes a barrier, unless
-     * a write has started and succeeded within that second. It does not need the metadata store.
+     * Confirms that this proxy was still the owner at some point no earlier than one second before this call. Writes a
+     * barrier, unless a write has started and succeeded within that second. Does not need the metadata store.
      *
      * @return a future that fails if the log has ended, or with Unavailable if the bookies do not respond in time
      */
@@ -210,7 +210,7 @@ public final class GroupLog {
         return result;
     }
 
-    /** Starts a write. Its success proves that no successor had fenced this owner at its start. */
+    /** Starts a write, and on success records its start time, at which no successor had fenced this owner. */
     private <T> Promise<T> confirming(Supplier<CompletableFuture<T>> write) {
         long startNanos = loop.clock().nanos();
         return loop.<T>adopt(write.get()).thenApply(result -> {

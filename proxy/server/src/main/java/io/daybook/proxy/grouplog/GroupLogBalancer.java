@@ -19,9 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Spreads the group streams after proxies have joined. Each round releases at most one stream, whose first choice in the
- * {@link GroupLogSuccession} has been available for a while and owns fewer streams. If that proxy does not acquire the
- * stream, for example because it is still reading the topics, the next one does, and further attempts back off.
+ * Spreads the group streams over proxies that have joined. Each round releases at most one stream, and only if the
+ * stream's preferred proxy (see {@link GroupLogSuccession}) has been available for a while and owns fewer streams. If
+ * that proxy does not acquire the stream, for example because it is still reading the topics, the next proxy in the
+ * ranking does, and further moves to the preferred proxy back off.
  *
  * <p>Thread safety: confined to the main loop, except {@link #close}.
  */
@@ -30,7 +31,10 @@ final class GroupLogBalancer {
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** A move restarts the timeouts of a rebalance, so those that an outage has caused must have ended. Clients allow five minutes by default. */
+    /**
+     * How long a proxy must be available before it gets streams. A move restarts the timeouts of a group's rebalance
+     * (five minutes by default), so the rebalances that an outage has caused must end first.
+     */
     private static final Duration SETTLING_TIME = Duration.ofMinutes(6);
 
     private static final int DOUBLINGS_MAX = 4;
@@ -83,7 +87,7 @@ final class GroupLogBalancer {
         peers = next;
     }
 
-    /** Restarts the waiting times, because the other proxies may have lost the metadata store too. */
+    /** Restarts the settling time of every peer, because the peers may have lost the metadata store too. */
     void onConnectionChanged() {
         peers.values().forEach(Peer::postpone);
     }
@@ -98,7 +102,7 @@ final class GroupLogBalancer {
         return choose().map(this::releaseIfMovable).orElseGet(() -> loop.completed(null));
     }
 
-    /** No proxy could write to a stream that is released during an outage of the metadata store or of bookies. */
+    /** Releases the stream, except during an outage of the metadata store or bookies: no proxy could write to it. */
     private Promise<Void> releaseIfMovable(Move move) {
         return loop.<Boolean>adopt(
                         namespace.canOpenSegment(move.ownership().stream().id()))

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Changes the group streams without a coordinator. A proxy that owns a stream loses it, and loads it again. */
+/** Edits the group streams without a coordinator. Writing fences the owning proxy, so the stream is loaded again. */
 public final class GroupLogEditor {
     private static final int PARALLELISM = 1_000;
 
@@ -22,7 +22,7 @@ public final class GroupLogEditor {
     /**
      * Appends the changes that {@code choose} derives from the state of each group stream.
      *
-     * @return a promise of the number of changes. If a stream fails, the promise fails after the others have been changed
+     * @return a promise of the number of changes. A failure is reported after the other streams have been changed
      */
     public static Promise<Integer> change(
             Namespace namespace, Function<List<GroupRecord>, CompletableFuture<List<GroupRecord>>> choose, Loop loop) {

@@ -19,13 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This proxy's part in the ownership of one group stream. Every proxy watches the stream's metadata and the
+ * Acquires, monitors and releases one group stream for this proxy. Every proxy watches the stream's metadata and the
  * registration of its owner, and runs a check after each change:
  *
  * <ul>
  *   <li>A proxy that does not own the stream remembers the owner, so that it can name the coordinator without the
- *       metadata store. If the owner has released the stream or lost its registration, the proxy opens the writer when
- *       its {@linkplain GroupLogSuccession turn} has come.
+ *       metadata store. If the owner has released the stream or lost its registration, the proxy tries to open the
+ *       writer after the delay that {@link GroupLogSuccession} assigns to it.
  *   <li>The owner verifies that the metadata still has its epoch, and otherwise gives up the groups.
  * </ul>
  *
@@ -108,7 +108,7 @@ final class GroupLogOwnership {
         return stream;
     }
 
-    /** Completes with the address of the live owner, if one is known. This proxy counts only after a confirmation. */
+    /** Completes with the address of the live owner, if known. If that is this proxy, confirms the ownership first. */
     Promise<Optional<String>> owner() {
         return log == null
                 ? loop.completed(Optional.ofNullable(otherOwner))
@@ -131,14 +131,14 @@ final class GroupLogOwnership {
         return address.equals(otherOwner);
     }
 
-    /** Releases the stream if this proxy owns it. The proxies then compete for it in the order of their turns. */
+    /** Releases the stream if this proxy owns it. The proxies then compete in {@link GroupLogSuccession} order. */
     void handOver() {
         if (log != null) {
             release(log, Duration.ZERO);
         }
     }
 
-    /** Reports that this proxy's turn may have come earlier. */
+    /** Checks an ownerless stream again, because a change of the proxies may have shortened this proxy's delay. */
     void onSuccessionChanged() {
         if (vacancy != null) {
             checks.trigger();
@@ -184,7 +184,7 @@ final class GroupLogOwnership {
         });
     }
 
-    /** The address is compared too, because a restore of the metadata can give the same epoch to another proxy. */
+    /** Releases the stream if the claim is not this proxy's. Compares the address too, as a restore reuses epochs. */
     private void verifyOwnership(Claim claim) {
         StreamOwner owner = claim.owner();
         if (log != null
@@ -208,7 +208,7 @@ final class GroupLogOwnership {
             }
             vacancy = null;
             otherOwner = owner.address().equals(self) ? null : owner.address();
-            // No watch reports the end of this proxy's own writer.
+            // If the metadata still names this proxy, poll: no watch reports the end of its previous writer.
             return checkAfter(otherOwner == null ? RETRY_BACKOFF : CHECK_INTERVAL);
         });
     }

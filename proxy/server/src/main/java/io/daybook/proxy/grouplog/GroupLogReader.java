@@ -27,8 +27,6 @@ public final class GroupLogReader {
     private @Nullable Promise<List<GroupRecord>> lastRead;
 
     /**
-     * Creates a reader.
-     *
      * @param namespace a namespace that is connected to the metadata store and the bookies, not to a proxy
      * @param loop the loop on which the records are folded
      */
@@ -66,7 +64,7 @@ public final class GroupLogReader {
                 .thenApply(states -> states.stream().flatMap(List::stream).toList());
     }
 
-    /** @param complete whether to wait for a snapshot if records are missing */
+    /** @param complete whether to read on after missing records until a whole snapshot has replaced them */
     Promise<List<GroupRecord>> readStream(LogStream stream, boolean complete) {
         GroupLogFold fold = folds.computeIfAbsent(stream.id().value(), id -> new GroupLogFold(stream.name()));
         // The tail is only a lower bound. After a truncation it can be inside the snapshot that replaces the truncated

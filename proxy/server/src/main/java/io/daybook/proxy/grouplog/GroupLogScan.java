@@ -19,8 +19,8 @@ final class GroupLogScan {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * Truncated records are covered by a later snapshot. A segment is marked as lost only by an operator, for example
-     * in a restore, and failing on it would leave the groups of the stream without a coordinator permanently.
+     * Skips truncated records, which a later snapshot covers, and lost segments. Only an operator marks a segment as
+     * lost, for example in a restore, and failing on it would leave the groups without a coordinator permanently.
      */
     private static final ReaderOptions OPTIONS = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.LOST);
 

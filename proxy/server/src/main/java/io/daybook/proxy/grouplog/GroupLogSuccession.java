@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Decides how long this proxy leaves a group stream without a live owner to other proxies. The first proxy in the
- * {@link ProxyRanking} does not wait. The others follow shortly, because that proxy may have failed too.
+ * Decides how long this proxy waits before it tries to acquire a group stream that has no live owner. The first proxy
+ * in the {@link ProxyRanking} does not wait. The others wait briefly, by rank, in case the first one has failed too.
  *
  * <p>Thread safety: confined to the main loop.
  */
@@ -36,12 +36,12 @@ final class GroupLogSuccession {
         return !proxy.kafkaAddress().isEmpty() && !proxy.draining();
     }
 
-    /** Returns the URL of the first choice for a stream, unless that is this proxy. */
+    /** Returns the URL of the proxy that ranks first for a stream, or nothing if that is this proxy. */
     Optional<String> preferredOther(String stream) {
         return Optional.of(ProxyRanking.sorted(stream, candidates).get(0)).filter(first -> !first.equals(self));
     }
 
-    /** Returns the time from the end of a stream's ownership until this proxy's turn. */
+    /** Returns how long this proxy waits, after a stream has lost its owner, before it tries to acquire it. */
     long delayNanos(String stream) {
         return DELAY_PER_RANK.toNanos()
                 * Math.min(RANK_MAX, ProxyRanking.sorted(stream, candidates).indexOf(self));

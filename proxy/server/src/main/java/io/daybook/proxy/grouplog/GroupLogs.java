@@ -29,9 +29,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The system streams that hold the state of all consumer groups. The proxy that owns a stream coordinates its groups.
- * A stream is created when a client first looks for its coordinator. Its owner keeps the stream until that proxy is
- * drained, stops or fails, or until the {@link GroupLogBalancer} moves it.
+ * Manages the <em>group streams</em>, the system streams that hold the state of all consumer groups, like the
+ * partitions of Kafka's {@code __consumer_offsets}. The proxy that owns a stream coordinates its groups. A stream is
+ * created when a client first looks for its coordinator. The owner keeps the stream until it is drained, stops or
+ * fails, or until the {@link GroupLogBalancer} moves the stream.
  *
  * <p>Thread safety: all methods may be called from any thread. The state is confined to the main loop.
  */
@@ -56,23 +57,15 @@ public final class GroupLogs implements AutoCloseable {
          * Reports that the namespace has group streams. It is called at most once.
          *
          * @return a future that completes when the listener can serve groups. Until then, this proxy acquires no stream.
-         */
+         * @return a future that completes when the listener can serve groups. Until then, no stream is acquired.
         default CompletableFuture<Void> prepare() {
             return CompletableFuture.completedFuture(null);
         }
 
-        /**
-         * Reports that this proxy has become the owner of a stream.
-         *
-         * @param log the stream, which the listener must load
-         */
+        /** Reports that this proxy has become the owner of a stream. The listener must load {@code log}. */
         void onAcquired(GroupLog log);
 
-        /**
-         * Reports that this proxy no longer owns a stream.
-         *
-         * @param log the log that was passed to {@link #onAcquired}
-         */
+        /** Reports that this proxy no longer owns the stream of {@code log}, which {@link #onAcquired} received. */
         void onLost(GroupLog log);
     }
 
@@ -180,9 +173,9 @@ public final class GroupLogs implements AutoCloseable {
     /**
      * Waits a short time until every existing stream has a coordinator.
      *
-     * @param servedHere whether this proxy serves the groups of the stream with an index
-     * @param reachable whether clients know the other proxy with a URL
-     * @return a future of whether that state was reached, which completes on the main loop
+     * @param servedHere given the index of a stream that this proxy owns, tests whether its coordinator is active
+     * @param reachable given the URL of another owner, tests whether clients know that proxy as a broker
+     * @return a future that completes on the main loop, with false if some stream still has no coordinator
      */
     public CompletableFuture<Boolean> awaitCoordinators(IntPredicate servedHere, Predicate<String> reachable) {
         BooleanSupplier complete = () -> discovered
@@ -258,6 +251,7 @@ public final class GroupLogs implements AutoCloseable {
             } else if (isAccepting()) {
                 ownership.accept();
             } else if (streams.size() == 1) {
+                // Prepare the listener only once, for the first stream. When it is ready, all streams are accepted.
                 prepareListener();
             }
         }
@@ -280,7 +274,7 @@ public final class GroupLogs implements AutoCloseable {
         return started && prepared && !closed && !transfers.isDraining();
     }
 
-    /** Competes for all streams, or releases them. In the second case, the promise completes after the release. */
+    /** Competes for all streams if {@link #isAccepting}. Otherwise releases them, and completes after the release. */
     private Promise<Void> applyAcceptance() {
         List<GroupLogOwnership> all = List.copyOf(streams.values());
         if (isAccepting()) {

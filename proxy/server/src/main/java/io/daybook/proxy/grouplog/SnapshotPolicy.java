@@ -7,7 +7,6 @@ package io.daybook.proxy.grouplog;
  * @param chunkBytes the size of the appends in which a snapshot is written
  */
 public record SnapshotPolicy(long logBytesMin, int chunkBytes) {
-    /** The policy of a proxy. */
     public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(16 << 20, 256 << 10);
 
     // Limits the snapshots to a third of the bytes that commits write.

@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Authenticates gRPC calls, and tracks the open calls so that a shutdown can end them. Thread-safe. */
 final class CallRegistry implements ServerInterceptor {
-    /**
-     * How long a unary call may continue after a shutdown has started. Reads and streaming calls are ended immediately.
-     */
+    /** How long a unary call may continue after a shutdown starts. Reads and streaming calls end immediately. */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final Authenticator authenticator;

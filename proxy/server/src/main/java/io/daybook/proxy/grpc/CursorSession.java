@@ -31,10 +31,16 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     private @Nullable StreamCursor cursor;
     private boolean refused;
 
-    /** Whether a commit beyond the tail, or during an outage, has ended the call. The cursor is then kept for a while, so that its holder can resume. */
+    /**
+     * Whether a commit failed with OffsetBeyondTail or Unavailable. If so, the cursor briefly outlives the call, so
+     * that the client can resume it.
+     */
     private volatile boolean resumable;
 
-    /** Whether no commit has followed a resume. The client may have abandoned the call, and still need the cursor. */
+    /**
+     * Whether this call resumed the cursor and has had no commit. The client may have abandoned the call and still need
+     * the cursor, so the cursor briefly outlives the call.
+     */
     private boolean resumeUnused;
 
     CursorSession(StreamObserver<CursorResponse> client) {
@@ -104,10 +110,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         return response;
     }
 
-    /**
-     * Fails the call because the cursor was closed. This has no effect if the client requested the release, because the
-     * outcome of the call is then already set.
-     */
+    /** Fails the call because the cursor was closed. Has no effect if the client requested the release. */
     private void onClosed(@Nullable Throwable closeFailure) {
         Throwable failure = closeFailure != null
                 ? closeFailure

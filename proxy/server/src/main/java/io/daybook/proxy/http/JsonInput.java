@@ -71,9 +71,7 @@ final class JsonInput {
         return "%s at line %d, column %d".formatted(kind, at.getLineNr(), at.getColumnNr());
     }
 
-    /**
-     * Checks the encoding. Jackson alone would accept overlong forms and encoded surrogates, which are not valid UTF-8.
-     */
+    /** Checks the encoding, because Jackson accepts overlong forms and encoded surrogates, which UTF-8 forbids. */
     private static void requireUtf8(byte[] json) {
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer bytes = ByteBuffer.wrap(json);

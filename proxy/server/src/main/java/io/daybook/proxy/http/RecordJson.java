@@ -186,7 +186,7 @@ public final class RecordJson {
                     default -> throw JsonInput.unknownField(field, "name, nameBase64, value or valueBase64");
                 }
             }
-            // As in a record, null in one field yields to a value in the other. A missing value is empty.
+            // The value is null only if no field supplies one and some field is null. A missing value is empty.
             boolean hasValue = value != null || !nullValue;
             headers.add(new RecordHeader(name == null ? NO_BYTES : name, value == null ? NO_BYTES : value, hasValue));
         }

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * A session of ordered appends that knows only the name of its stream. The first append resolves the name to an id,
  * which selects the loop of the session. Calls are queued until the session on that loop has been created.
  *
- * <p>Thread safety: all methods may be called from any thread. The queue is guarded by this, and no call is made while
- * the lock is held.
+ * <p>Thread safety: all methods may be called from any thread. The queue is guarded by {@code this}, and no call is
+ * made while the lock is held.
  */
 final class AppendsByName implements Appends {
     private final Supplier<CompletableFuture<Target>> identify;
@@ -36,10 +36,8 @@ final class AppendsByName implements Appends {
     private volatile @Nullable Appends session;
 
     /**
-     * Creates a session.
-     *
-     * @param identify resolves the name
-     * @param open creates the session for a target that has an id
+     * @param identify resolves the stream's name to a target that has an id
+     * @param open creates the session for that target
      */
     AppendsByName(Supplier<CompletableFuture<Target>> identify, Loops loops, Function<Target, Appends> open) {
         this.identify = identify;

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns streams to a proxy that has started, or has ended a drain or a probation. Only streams that this proxy acquired before that are moved,
- * because the later ones were placed by their hash, by load, or by an operator.
+ * Evens out the number of streams per proxy, by moving streams to a peer that has just become available: it has
+ * started, or ended a drain or the probation after an eviction. Only streams that this proxy acquired before then are
+ * moved, because later ones were placed by their hash, by load, or by an operator.
  *
  * <p>Thread safety: the rounds run on the main loop. {@link #start} and {@link #close} may be called from any thread.
  */
@@ -29,7 +30,7 @@ final class CountBalancer {
     /** A smaller difference between two proxies is not worth the pause of a stream. */
     private static final int DIFFERENCE_MIN = 4;
 
-    /** Nor is one below this fraction of the mean, which hashing alone causes. */
+    /** The difference must also reach the mean divided by this number. Hashing alone causes smaller differences. */
     private static final int DIFFERENCE_DIVISOR = 10;
 
     private final OwnershipContext context;
@@ -37,7 +38,7 @@ final class CountBalancer {
     private final PeriodicTask rounds;
     private Map<String, Peer> peers = Map.of();
 
-    /** Another proxy that accepts streams, and when this proxy noticed that. */
+    /** Another proxy that accepts streams, and the time at which this proxy first saw it available. */
     private record Peer(String instanceId, long availableNanos) {}
 
     private record Candidate(OwnershipTable table, OwnedStream stream, boolean prefersPeer) {}
@@ -100,8 +101,8 @@ final class CountBalancer {
     }
 
     /**
-     * Returns how many streams this proxy should give to {@code emptiest}. The proxies above the mean decide independently, so each
-     * covers its share of the deficit.
+     * Returns how many streams this proxy should give to {@code emptiest}. The proxies above the mean decide
+     * independently, so each covers only its share of what {@code emptiest} lacks.
      *
      * @param states the states of all proxies, this one first
      */

@@ -13,15 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether this proxy is cut off: it does not reach the bookies, although a proxy that could take its streams does.
- * Without such a witness, giving up the streams would only fail the appends that wait for the end of an outage.
+ * Finds out whether this proxy is cut off: it cannot reach the bookies, but a <em>witness</em>, another proxy that
+ * could take its streams, can. A proxy that is cut off gives up its streams. Without a witness it keeps them, because
+ * giving them up would only fail the appends that are waiting for the outage to end.
  *
  * <p>Thread safety: confined to the main loop, except {@link #start} and {@link #close}.
  */
 final class CutOffDetector {
     private static final Logger LOG = LoggerFactory.getLogger(CutOffDetector.class);
 
-    /** How long a change must last. After an outage, a connect timeout and a backoff can delay a connection by this much. */
+    /** How long a new state must last. After an outage, a connect timeout and backoff can delay a proxy this long. */
     private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(8);
 
     private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(500);
@@ -83,7 +84,7 @@ final class CutOffDetector {
                         witnessed -> witnessed && !transfers.isCutOff() ? canMoveStreams() : loop.completed(witnessed));
     }
 
-    /** A failed call is repeated once, because a missing witness restarts the confirmation. */
+    /** Asks the other proxies for a witness. Retries a failed call once, as one miss restarts the confirmation. */
     private Promise<Boolean> anyCanStore(List<String> others) {
         return Async.<String, Boolean>map(
                         loop,
@@ -97,7 +98,7 @@ final class CutOffDetector {
                 .thenApply(responses -> responses.contains(true));
     }
 
-    /** No stream can move without the metadata store. */
+    /** Returns whether the metadata store responds. Without it, no other proxy could acquire the streams. */
     private Promise<Boolean> canMoveStreams() {
         return Async.withTimeout(
                         loop,

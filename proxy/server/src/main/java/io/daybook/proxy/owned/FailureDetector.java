@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pings the next proxies in address order, and challenges those that seem to have failed. Half of the failure timeout is spent on
- * pings, and half on the challenge. A wrong suspicion costs only a takeover, because safety rests on fencing. The
- * protocol is described in docs/operate/failover.md.
+ * Detects failed proxies. Pings the next proxies in address order, and challenges a suspect through the metadata store:
+ * unless the suspect responds there, it is evicted. Pings and the challenge each get half of the failure timeout. A
+ * wrong suspicion costs only a takeover, because safety rests on fencing. See docs/operate/failover.md.
  *
  * <p>Thread safety: confined to the main loop, except {@link #isStalled} and {@link #close}.
  */
@@ -82,7 +82,7 @@ final class FailureDetector {
         stalls.close();
     }
 
-    /** A predecessor at this proxy's own address comes first in the order. */
+    /** Selects the proxies to observe. An earlier process at this proxy's own address comes first. */
     private void onChange(List<Registration> current, List<Registration> ended) {
         limit.onChange(current, ended);
         List<Registration> next = current.stream()
@@ -176,7 +176,7 @@ final class FailureDetector {
                     health = Health.SILENT;
                     ticksToWait = 0;
                 }
-                // The connection to a killed proxy breaks. Only a new one shows that nothing listens there any more.
+                // Killing a proxy breaks the connection. Ping again: only a new connection shows that nothing listens.
                 if (mayRepeat && !ticks.isClosed()) {
                     ping(false);
                 }
@@ -197,8 +197,8 @@ final class FailureDetector {
         }
 
         /**
-         * A hung proxy may be killed during its challenge, or during the backoff after one. A process that has ended
-         * gets a much shorter time to respond, so a new challenge starts without waiting for either.
+         * Handles a ping that shows that the process is gone. A hung proxy may be killed during a challenge or a
+         * backoff. Challenge it again without waiting for either, because an ended process gets a much shorter timeout.
          */
         private void onEnded() {
             if (health == Health.ENDED) {

@@ -43,7 +43,7 @@ final class OpenBackoff {
         }
     }
 
-    /** Records that a stream's writer has given up. The next attempt is not delayed. */
+    /** Records that a writer failed with Unavailable, for {@link #hasFailed}. The next attempt is not delayed. */
     void recordWriterFailure(String stream, long id) {
         entries.put(stream, new Entry(id, clock.nanos(), INITIAL_NANOS / 2, "", true));
     }
@@ -61,10 +61,7 @@ final class OpenBackoff {
         };
     }
 
-    /**
-     * Returns the failure to report while {@code stream} is in backoff, or null. Only failures of the stream with
-     * this {@code id} count.
-     */
+    /** Returns the failure to report while the stream with this name and {@code id} is in backoff, or null. */
     @Nullable
     StreamException pendingFailure(String stream, long id) {
         Entry entry = entries.get(stream);

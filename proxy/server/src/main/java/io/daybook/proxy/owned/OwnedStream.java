@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * HANDING_OVER -> RELEASED      another proxy has accepted the stream, or all have declined
  * </pre>
  *
- * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream, also for a takeover. Requests wait in all states
- * except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
+ * <p>The first state is OFFERING, or OPENING if another proxy or a client's takeover asked this proxy to take the
+ * stream. Requests wait in all states except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
  *
  * <p>Thread safety: confined to the loop of its table.
  */
@@ -41,7 +41,7 @@ final class OwnedStream {
     /** The callbacks to run, in order, when an acquisition or a hand-over has finished. */
     final List<Runnable> waiters = new ArrayList<>();
 
-    /** The responses that wait while other streams are being acquired, in order. */
+    /** Responses that are briefly delayed after a failover, so that other streams get CPU time to recover. */
     final Queue<Runnable> heldResponses = new ArrayDeque<>(0);
 
     State state;
@@ -59,10 +59,10 @@ final class OwnedStream {
     /** Whether the stream counts towards the memory budget, which it does until its writer has ended. */
     boolean charged;
 
-    /** The URL of the owner for whose end the acquisition waits, or the empty string. */
+    /** The URL of a proxy that is presumed dead, whose ownership the acquisition waits out; or the empty string. */
     String deadProxy = "";
 
-    /** Changes when an append starts to wait. A stream that is only recovered for its readers needs no segment. */
+    /** How to open the writer. A segment is opened during recovery only if appends are expected, not for readers. */
     WriterClaim claim = WriterClaim.SHARED;
 
     int requestsInFlight;

@@ -48,11 +48,12 @@ import org.jspecify.annotations.Nullable;
  * owner, unless {@link Placement} prefers another proxy. The stream is released when it has had no request for
  * {@link Limits#idleRelease}.
  *
- * <p>Each loop has a {@link StreamShard}, and a request goes to the shard that its stream id hashes to. A request
- * by name needs no lookup if this proxy owns a stream of that name, because a rename or a deletion first fences the writer. The
- * request then fails as not applied, and is repeated after a lookup. The rate limits and the
- * limit on waiting requests apply to all shards together. Placement, balancing and drains run on the main loop, which
- * is the first.
+ * <p>Each loop has a {@link StreamShard}, and a request goes to the shard that its stream id hashes to. The rate limits
+ * and the limit on waiting requests apply to all shards together. Placement, balancing and drains run on the main loop,
+ * which is the first loop.
+ *
+ * <p>A request by name needs no lookup if this proxy owns a stream of that name. A rename or a deletion first fences
+ * the writer, so a request with an outdated name fails as not applied, and is repeated after a lookup.
  *
  * <p>Thread safety: all methods may be called from any thread.
  */
@@ -193,10 +194,7 @@ public final class OwnedStreams implements AutoCloseable {
             return new Target(name, id, unreachableProxy, presumedDead, next);
         }
 
-        /**
-         * Returns this target for a caller that cannot reach {@link #unreachableProxy}, although that proxy may be
-         * alive.
-         */
+        /** Returns this target for a caller that cannot reach {@link #unreachableProxy}, which may still be alive. */
         public Target presumingAlive() {
             return new Target(name, id, unreachableProxy, false, caller);
         }
@@ -234,8 +232,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Runs {@code attempt} with a target that has an id. An id that the caller did not give may be outdated, in which
-     * case the attempt fails as not applied, and runs again with the current id.
+     * Runs {@code attempt} with a target that has an id. If the caller gave no id, a cached one is used. If the cached
+     * id is outdated, the attempt fails as not applied, and runs again with the current id.
      *
      * @param bytes how much memory the request holds while it waits
      */
@@ -252,8 +250,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Handles the failure of a request by name that was sent to the stream {@code assumedId} without a lookup. Repeats it if the
-     * failure may concern another stream than the one that has the name.
+     * Handles the failure of a request by name that was sent to the stream {@code assumedId} without a lookup. Repeats
+     * the request if it was not applied, and the name may now belong to a different stream.
      */
     public <T> CompletableFuture<T> repeatIfNameMoved(
             Target named,
@@ -266,7 +264,8 @@ public final class OwnedStreams implements AutoCloseable {
         }
         return switch (failure.code()) {
             case NOT_FOUND, DELETED -> identify(named, bytes).thenCompose(attempt);
-            // The writer rejects these without asking the bookies. They must not wait for an outage to end.
+            // The writer raises these without the bookies, so it may have missed a rename or deletion. Check the name,
+            // but with a timeout, so that a metadata outage does not hold up the failure.
             case INVALID, TOO_LARGE, SEALED ->
                 Async.withTimeout(loops.of(assumedId), NAME_CHECK_TIMEOUT, "looking up a name", identify(named, bytes))
                         .recover(TimeoutException.class, slow -> named.withId(assumedId))
@@ -278,7 +277,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Starts to evict the proxies that fail, lets them evict this one, and starts to check the bookies. Call it once, when this proxy responds to pings.
+     * Starts the {@link FailureDetector} and the {@link CutOffDetector}, and allows other proxies to evict this one.
+     * Call it once, when this proxy responds to pings.
      *
      * @param failureTimeout how long a proxy can be silent before it is evicted
      */
@@ -314,7 +314,7 @@ public final class OwnedStreams implements AutoCloseable {
                 .collect(Collectors.toMap(address -> address, proxies::ping));
     }
 
-    /** Returns the outcome of a call to another proxy, or Unavailable with an unknown outcome as soon as its registration has ended. */
+    /** Returns the outcome of {@code call}, but fails with Unavailable (outcome unknown) if the proxy deregisters. */
     public <T> CompletableFuture<T> whileRegistered(String proxy, CompletableFuture<T> call) {
         return registered.whileRegistered(proxy, call);
     }
@@ -325,8 +325,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Returns the offset after the last acknowledged record of a stream, or nothing if this proxy does not own it. Unlike
-     * {@link #barrier}, this needs no write, and does not detect a takeover that the writer has not noticed.
+     * Returns the offset after the last acknowledged record of a stream, or nothing if this proxy does not own it.
+     * Unlike {@link #barrier}, this needs no write, and does not detect a takeover that the writer has not noticed.
      */
     public OptionalLong acknowledgedTail(String name, StreamId id) {
         if (ownedIds.getOrDefault(name, 0L) != id.value()) {
@@ -354,7 +354,7 @@ public final class OwnedStreams implements AutoCloseable {
         return registered.addresses().contains(proxy);
     }
 
-    /** A session cannot repeat its appends in another stream, so a barrier confirms the name of an owned one. */
+    /** Resolves a session's stream. A session cannot switch streams later, so a barrier verifies a cached id. */
     private CompletableFuture<Target> identifyForSession(Target stream) {
         Long owned = ownedIds.get(stream.name());
         return owned == null
@@ -403,9 +403,10 @@ public final class OwnedStreams implements AutoCloseable {
      * Starts a session for a caller that slows its client down. Its appends wait for space in full queues, and are not
      * delayed or rejected by rate limits. The caller must limit their memory.
      *
-     * @param followsOwner whether to forward the appends if another proxy owns the stream; the client must not retry them
-     * @param pause receives, during each call of {@link Appends#append}, how long the client must pause, or zero
-     * @param exempt says during each such call whether the append does not count towards the rate limits
+     * @param followsOwner whether to forward the appends if another proxy owns the stream; if so, the client must not
+     *     retry them
+     * @param pause called in each {@link Appends#append} with how long the client must pause, which may be zero
+     * @param exempt called in each {@link Appends#append}; returns true if the rate limits do not count that append
      */
     public Appends openPacedSession(
             Target stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
@@ -464,7 +465,10 @@ public final class OwnedStreams implements AutoCloseable {
                 .thenCompose(target -> shards.get(loops.indexOf(target.id())).takeOver(target, expectedEpoch));
     }
 
-    /** A takeover first closes this proxy's writer, which could not be opened again during a metadata outage. */
+    /**
+     * Waits for the metadata store if this proxy owns the stream. A takeover first closes this proxy's writer, which
+     * could not be opened again during a metadata outage.
+     */
     private CompletableFuture<Target> awaitMetadataIfOwned(Target target) {
         return ownedIds.containsKey(target.name())
                 ? namespace
@@ -514,7 +518,6 @@ public final class OwnedStreams implements AutoCloseable {
                 .thenApply(names -> names.stream().distinct().sorted().toList());
     }
 
-    /** Returns the state of this proxy. */
     public CompletableFuture<ProxyState> state() {
         return tables.state();
     }

@@ -4,7 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
 
 /**
- * What the tasks share that move the streams of a proxy.
+ * The components that are shared by the background tasks that move this proxy's streams.
  *
  * @param self the URL of this proxy
  * @param loop the main loop

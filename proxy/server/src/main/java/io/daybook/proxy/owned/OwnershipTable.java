@@ -45,10 +45,10 @@ final class OwnershipTable {
     /** How long a stream must have had no request before it is released to a direct writer that asks for it. */
     private static final Duration YIELD_IDLE_TIME = Duration.ofSeconds(1);
 
-    /** A stream that has been idle for this long gets its next owner only with its next request. */
+    /** A stream that has been idle this long is released, not handed over. Its next request finds a new owner. */
     private static final Duration HAND_OVER_IDLE_TIME = Duration.ofMinutes(1);
 
-    /** How many streams one search for idle ones looks at. */
+    /** How many streams {@link #releaseExcess} samples to pick one, and how many it releases in a periodic run. */
     private static final int EVICTION_STEPS_MAX = 64;
 
     /** How many idle streams are checked at a time. With more, the checks could time out. */
@@ -65,7 +65,7 @@ final class OwnershipTable {
     private final Map<String, Long> ownedIds;
     private final TreeMap<String, OwnedStream> streams = new TreeMap<>();
 
-    /** The streams in state OWNED, by id. Those that have not been checked for eviction for the longest time come first. */
+    /** The streams in state OWNED, by id. Those that {@link #releaseExcess} sampled least recently come first. */
     private final Map<Long, OwnedStream> byId = new LinkedHashMap<>();
 
     /** The released streams whose writers are still closing. A new acquisition of the same name waits for the close. */
@@ -142,10 +142,7 @@ final class OwnershipTable {
                 .toList();
     }
 
-    /**
-     * If the stream recently failed to open and is still in backoff, returns the failure to report. Otherwise returns
-     * null.
-     */
+    /** Returns the failure to report if the stream recently failed to open and is still in backoff, or null. */
     @Nullable
     StreamException backoffFailure(String name, long id) {
         return streams.containsKey(name) ? null : openBackoff.pendingFailure(name, id);
@@ -196,11 +193,11 @@ final class OwnershipTable {
     }
 
     /**
-     * Reserves the memory of a stream, and opens its writer. The claim checks that the stream has its name, so the name
-     * is looked up only to explain a failure, or if this table has the stream under another name.
+     * Reserves the memory of a stream, and opens its writer. Opening verifies that the stream still has the name, so
+     * the name is looked up only to explain a failure, or if this table has the same id under another name.
      */
     private Promise<StreamWriter> chargeAndOpen(OwnedStream stream, Function<LogStream, Promise<StreamWriter>> open) {
-        // Clients must not reach a system stream by its id.
+        // Validating the name rejects system streams, which clients must not reach by their id.
         StreamName name = new StreamName(stream.name);
         releaseExcess(1);
         stream.charged = memory.tryOwn();
@@ -383,8 +380,8 @@ final class OwnershipTable {
     }
 
     /**
-     * Gives a stream up to balance the proxies, unless its next owner could not append to it. Fails with Unavailable
-     * during an outage of the metadata store.
+     * Moves a stream to the proxy {@code to}, unless too few bookies are available for the next owner's segment. Fails
+     * with Unavailable during an outage of the metadata store.
      */
     Promise<Void> rebalance(OwnedStream stream, String to) {
         return loop.<Boolean>adopt(namespace.canOpenSegment(new StreamId(stream.id)))
@@ -406,8 +403,8 @@ final class OwnershipTable {
     }
 
     /**
-     * Releases up to {@code countMax} streams while memory is short. Each has been idle for longer than most others, and for at least a
-     * second: releasing a busy stream would only add segments.
+     * Releases up to {@code countMax} streams while memory is short. Each is the least recently used of a sample, and
+     * must have been idle for at least a second: releasing a busy stream would only add segments.
      */
     private void releaseExcess(long countMax) {
         for (long count = Math.min(countMax, memory.excessStreams() - closing.size() - checking.size());
@@ -427,10 +424,7 @@ final class OwnershipTable {
         }
     }
 
-    /**
-     * Closes a writer, and ignores any failure. A failed close also ends the ownership, and the next owner recovers the
-     * stream.
-     */
+    /** Closes a writer, and ignores a failure: the ownership ends anyway, and the next owner recovers the stream. */
     private Promise<Void> close(StreamWriter writer) {
         return loop.<Void>adopt(writer.close()).exceptionally(lost -> null);
     }
@@ -450,7 +444,7 @@ final class OwnershipTable {
         releaseExcess(EVICTION_STEPS_MAX);
     }
 
-    /** Releases an idle stream, unless it could not be written again afterwards. */
+    /** Releases an idle stream, unless an outage of the metadata store or bookies would prevent reopening it. */
     private void releaseUnlessOutage(OwnedStream stream, Duration idleTimeout) {
         stream.idleCheckNanos = loop.clock().nanos();
         checking.add(stream);

@@ -19,8 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the streams that this proxy's clients read, if their proxy has failed or their writer has given up. Their last acknowledged records could otherwise stay
- * invisible until the next append. Streams without readers and writers are left to the janitor.
+ * Recovers the streams that this proxy's clients are reading, if the owning proxy has failed, or a writer has released
+ * the stream without closing its segment. Otherwise the last acknowledged records could stay invisible until the next
+ * append. Streams without readers and writers are left to the janitor.
  *
  * <p>Thread safety: confined to the main loop, except {@link #start} and {@link #close}.
  */
@@ -28,21 +29,21 @@ final class RecoveryForReaders {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryForReaders.class);
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** The interval while the readers of a failed proxy arrive, which they do for the {@link #FAILOVER_TIME}. */
+    /** The scan interval for {@link #FAILOVER_TIME} after a proxy has gone, while its readers reconnect here. */
     private static final Duration FAILOVER_INTERVAL = Duration.ofMillis(200);
 
     private static final Duration FAILOVER_TIME = Duration.ofSeconds(10);
 
-    /** Leaves most turns of the {@link WriterOpener} to streams with waiting appends. */
+    /** Well below the concurrency limit of {@link WriterOpener}, so that streams with waiting appends get permits. */
     private static final int PARALLELISM = 16;
 
-    /** How long one stream can hold up the others. */
+    /** How long a scan waits for one acquisition before it starts the next. The acquisition continues. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(1);
 
     private final OwnershipContext context;
     private final Loop loop;
     private final PeriodicTask scans;
-    // Separate, so that streams which cannot be recovered do not delay a failover.
+    // A separate task, so that ownerless streams that cannot be recovered do not delay a failover.
     private final PeriodicTask ownerlessScans;
     private Deadline failoverEnd;
 
@@ -100,7 +101,7 @@ final class RecoveryForReaders {
         return Redirects.isProxy(owner.address()) && !context.registered().contains(owner.instanceId());
     }
 
-    /** A writer that gives up leaves an open segment. The stream is not acquired, because a direct writer may return to it. */
+    /** Closes the segment that a failed writer left open. Does not acquire the stream: a direct writer may return. */
     private Promise<Void> recoverOwnerless(Target target) {
         return loop.<Void>adopt(context.namespace().cache().recoverIfOwnerless(new StreamId(target.id())))
                 .recover(StreamException.class, failure -> {

@@ -27,9 +27,9 @@ public final class Refusals {
     }
 
     /**
-     * Reports a rejected append, after checking that this proxy still owns the stream. A former owner cannot store
-     * anything, but its stale state could make it reject an append that the current owner would accept. The future
-     * fails with {@code refusal}, or with the loss of ownership if the check detects one.
+     * Fails with {@code refusal}, or with the loss of ownership if a barrier shows that this proxy is no longer the
+     * owner. A former owner's stale state could make it reject an append that the current owner would accept. Refusals
+     * that do not depend on that state, such as an oversized record, skip the barrier.
      */
     static <T> CompletableFuture<T> failAfterOwnershipCheck(StreamWriter writer, Throwable refusal) {
         if (!(refusal instanceof StreamException known) || !Redirects.isRaisedAfterDeduplication(known)) {

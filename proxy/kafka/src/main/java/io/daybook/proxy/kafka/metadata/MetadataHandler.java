@@ -40,7 +40,7 @@ final class MetadataHandler implements ApiHandler {
     private static final int NO_LEADER = -1;
     private static final int NO_LEADER_EPOCH = -1;
 
-    /** The maximum age of a topic with a draining owner. Producers wait until Metadata names the next owner. */
+    /** Cached topics with a draining owner expire quickly, because producers wait for Metadata to name the next. */
     private static final Duration MOVING_MAX_AGE = Duration.ofMillis(50);
 
     private final CachingTopicCatalog catalog;

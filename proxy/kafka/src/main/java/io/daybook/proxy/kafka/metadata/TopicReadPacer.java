@@ -7,8 +7,8 @@ import io.daybook.base.time.RateLimiter;
 import java.time.Duration;
 
 /**
- * Limits the rate of the topic reads for which no client waits. They also pause from a loss of the metadata store until
- * shortly after the reconnection, when challenges and recoveries need the store.
+ * Limits the rate of background reads of topic metadata. The reads also pause while the metadata store is disconnected,
+ * and shortly afterwards, when the eviction of failed proxies and the recovery of their streams need the store.
  *
  * <p>Thread safety: confined to the main loop.
  */
@@ -18,7 +18,7 @@ final class TopicReadPacer {
 
     private static final int PARTITIONS_PER_SECOND = 500;
 
-    /** By default, a proxy that failed together with ZooKeeper's leader is evicted 3 s after the reconnection. */
+    /** Outlasts the eviction of a proxy that failed with ZooKeeper's leader: by default, 3 s after reconnecting. */
     private static final Duration RECONNECTION_DELAY = Duration.ofSeconds(5);
 
     private final Loop loop;

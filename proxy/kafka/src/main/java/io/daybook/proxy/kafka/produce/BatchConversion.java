@@ -40,7 +40,7 @@ final class BatchConversion {
     // A record can grow by its length field and by an absolute event time.
     private static final int RECORD_GROWTH_BYTES_MAX = 16;
     private static final int KEYLESS_REPORTED_MAX = 1_000;
-    // Smaller batches are merged with their neighbors, instead of taking a ledger entry each.
+    // Smaller batches lose the producer's compression, so that they can share a ledger entry with their neighbors.
     private static final int KEPT_PLAIN_BYTES_MIN = 2 << 10;
 
     private final DefaultRecordBatch batch;
@@ -60,10 +60,9 @@ final class BatchConversion {
     // The size of the names and values of the current record's headers.
     private int headerBytes;
 
-    /** The result of a conversion. */
     sealed interface Result {}
 
-    /** The memory that a batch needs. The caller must reserve it, and convert the batch again. */
+    /** The converted batch did not fit in memory. The caller must reserve {@code plainBytes}, and convert again. */
     record Measured(long plainBytes) implements Result {}
 
     /** The append that stores a batch. It does not refer to the buffers of the request. */
@@ -188,7 +187,7 @@ final class BatchConversion {
                 : new Converted(new RecordParts(parts, standing), options(batch));
     }
 
-    /** Has the producer's compressed records stored instead of {@code records}, if they are equivalent and smaller. */
+    /** Attaches the producer's compressed bytes as the form to store, if they are equivalent and save 10% or more. */
     private EncodedRecords keepCompression(EncodedRecords records, ByteBuffer sent) {
         CompressionType codec = batch.compressionType();
         int plainLength = records.body().plainLength();
@@ -203,7 +202,7 @@ final class BatchConversion {
                 sent,
                 (int) source.totalBytes(),
                 copy -> BatchHeaders.write(copy, 0, records.size(), codec.id, batch.baseTimestamp(), eventTimeMax));
-        // The other codecs were validated with the decoders that consumers use.
+        // Only Snappy needs this check: the other codecs were decoded with the decoders that consumers use.
         return codec != CompressionType.SNAPPY || body.expandsTo(records.body()) ? records.storedAs(body) : records;
     }
 
