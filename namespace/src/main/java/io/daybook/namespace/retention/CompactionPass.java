@@ -28,12 +28,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over a stream: maps the keys from the clean offset on, replaces the segments up to where that has stopped,
- * oldest first, and then advances the clean offset. An interrupted pass starts again.
+ * One run of key compaction over a stream. The pass maps each key from the {@linkplain CompactionPlan clean offset} on
+ * to its newest offset, until it reaches the plan's limit or the map is full. It then replaces the segments up to that
+ * point, oldest first, and advances the clean offset. An interrupted pass starts over.
  *
- * <p>A {@link SegmentSurvey} decides which segments are replaced. If the pass leaves obsolete records, it does not
- * advance the clean offset. It must therefore leave none if a request, the maximum lag, a new tombstone or a full map
- * needs that offset to advance.
+ * <p>A {@link SegmentSurvey} decides which segments are replaced. A pass may leave a few obsolete records for later,
+ * and then does not advance the clean offset. It must therefore leave none if a compaction request, the maximum lag, a
+ * new tombstone or a full map needs that offset to advance.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -49,7 +50,7 @@ final class CompactionPass {
     private final long start;
     private final long horizon;
 
-    // By ledger, which identifies the content of a segment.
+    // Keyed by ledger, because the ledger changes when a segment is replaced.
     private final Map<LedgerId, Verdict> verdicts = new LinkedHashMap<>();
     // The offset after the last mapped record.
     private long mappedEnd;
@@ -187,7 +188,7 @@ final class CompactionPass {
         return rewrites.attempt(stream, () -> rewriter.keepMatching(this::keep, () -> firstTombstone))
                 .<@Nullable StreamMetadata>thenApply(after -> after)
                 .recover(LedgerException.NotEnoughBookies.class, failure -> {
-                    // The ledger client now avoids a bookie that has just failed, so a spare one can take its place.
+                    // Retry once: the ledger client now avoids the bookie that has failed, and can pick a spare bookie.
                     if (retried) {
                         throw failure;
                     }
@@ -215,8 +216,8 @@ final class CompactionPass {
     }
 
     /**
-     * A pass over more segments than the garbage list can take would never finish if it started again instead of
-     * waiting.
+     * Waits until the stream's list of garbage ledgers has space for the next replacement, or until {@code deadline}. A
+     * pass over more segments than that list can hold would never finish if it started over instead.
      */
     private Promise<StreamMetadata> awaitGarbageSpace(StreamMetadata stream, long position, Deadline deadline) {
         List<SegmentInfo> run = nextCandidates(stream, position);
@@ -262,8 +263,8 @@ final class CompactionPass {
     }
 
     /**
-     * Limits the rate, and ends a pass that can no longer commit. Also reports the progress, but only to a request,
-     * because each change of the metadata wakes the readers.
+     * Limits the read rate, and ends a pass that can no longer commit. Also stores the progress in the metadata, but
+     * only while a compaction request is pending, because each change of the metadata wakes the readers.
      */
     private Promise<Void> pace(long bytes) {
         Promise<Void> paced = rewrites.pace(bytes);

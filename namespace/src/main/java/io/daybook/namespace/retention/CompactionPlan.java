@@ -10,12 +10,13 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Decides what the compaction of a stream has to do. All decisions are pure functions.
+ * Decides whether a {@link CompactionPass} or other compaction work is due for a stream. All decisions are pure
+ * functions. Below the stream's <em>clean offset</em>, each key occurs at most once.
  *
  * @param nowMillis a lower bound of the current time
- * @param limit the end of the last segment that may be compacted; records from here on are not removed, and remove no
- *     others
- * @param awaitsCopy whether the limit rises once the next segment is in the archive
+ * @param limit the end of the last segment that may be compacted; later records are neither removed nor make earlier
+ *     records obsolete
+ * @param awaitsCopy whether the segment at the limit must be copied to the archive before it may be compacted
  */
 record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean awaitsCopy) {
     static final long NEVER = Long.MAX_VALUE;
@@ -40,7 +41,7 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
         return new CompactionPlan(stream, nowMillis, limit, false);
     }
 
-    /** The janitor supplies a missing append time. */
+    /** Returns when a segment reaches an age, or {@link #NEVER} until the janitor has supplied its append time. */
     private static long reachesAge(SegmentInfo segment, Duration age) {
         return segment.appendedByMillis() == 0 ? NEVER : segment.appendedByMillis() + age.toMillis();
     }
@@ -68,7 +69,7 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
 
     boolean isPassDue() {
         if (awaitsCopy) {
-            // A pass after each copy would make the worker copy all earlier segments again.
+            // Wait for the archive. A pass after every single copy would force all earlier segments to be copied again.
             return false;
         }
         if (segmentsFrom(stream.head()).stream()
@@ -93,8 +94,8 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
     }
 
     /**
-     * Returns when the oldest uncompacted segment was appended, or {@link #NEVER}. A deferring pass stores that time,
-     * because a replacement has the age of its newest part.
+     * Returns when the oldest uncompacted segment was appended, or {@link #NEVER}. A pass that leaves obsolete records
+     * stores this time in the metadata, because a segment that replaces several has the age of the newest of them.
      */
     long dirtySinceMillis() {
         return segmentsFrom(cleanOffset()).stream()
@@ -102,14 +103,14 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
                 .reduce(state().getDeferredOffset() > cleanOffset() ? state().getDeferredSinceMs() : NEVER, Math::min);
     }
 
-    /** Returns whether there is a request, and the writer has closed the segments that it covers. */
+    /** Returns whether a compaction request is pending, and the writer has closed the segments that it covers. */
     private boolean isRequestClosed() {
         return state().getRequestedOffset() > 0
                 && (state().getRequestedOffset() <= stream.endOfEnded()
                         || stream.unended().isEmpty());
     }
 
-    /** Returns whether there is a request, and everything in its range that may be compacted is clean. */
+    /** Returns whether a compaction request is pending, and all of its range that may be compacted is clean. */
     boolean isRequestServed() {
         return isRequestClosed() && cleanOffset() >= Math.min(awaitsCopy ? NEVER : limit, state().getRequestedOffset());
     }

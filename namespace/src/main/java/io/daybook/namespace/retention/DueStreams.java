@@ -12,8 +12,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 
 /**
- * The times at which streams need attention. The number of entries is limited, and far times are left out. The next
- * sweep or change of such a stream finds it again.
+ * A queue of streams, ordered by the time at which each needs background work. It omits times more than a day ahead,
+ * and drops the latest entry when it is full. An omitted stream is added again by its next change or the next sweep.
  *
  * <p>Thread safety: confined to one loop.
  */

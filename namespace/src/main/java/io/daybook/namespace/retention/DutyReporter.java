@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes the {@link DutyProblems} of a janitor. While some work fails, it also watches the bookies, so that the
- * failure ends with the return of a bookie instead of after a backoff. Without problems, it sends no requests.
+ * Publishes the {@link DutyProblems} of a janitor in the metadata store. While some work fails, it also watches the
+ * bookies, so that the work is retried when a bookie returns instead of after a backoff. Otherwise it is idle.
  *
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
@@ -39,7 +39,7 @@ final class DutyReporter implements AutoCloseable {
     private String node = "";
     private @Nullable List<DutyProblem> published = List.of();
 
-    /** @param retry repeats the failed work soon */
+    /** @param retry called after the writable bookies have changed, to retry the failed work */
     DutyReporter(JanitorContext context, String worker, Runnable retry) {
         this.context = context;
         this.reports = new DutyReports(context.store(), context.layout(), context.loop());
@@ -55,7 +55,7 @@ final class DutyReporter implements AutoCloseable {
     }
 
     private Promise<Void> runRound() {
-        // Waiting for the round gives the ledger client time to see the change too.
+        // Retry here instead of in the watch callback, so that the ledger client has had time to see the change too.
         if (bookiesChanged) {
             bookiesChanged = false;
             retry.run();

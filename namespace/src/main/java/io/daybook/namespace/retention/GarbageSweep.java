@@ -28,9 +28,9 @@ import java.util.function.Predicate;
  * Deletes the ledgers of truncated segments and of deleted streams on an operator's command, without the janitor's
  * delays. The janitor later finds these ledgers missing, and removes them from the streams' metadata.
  *
- * <p>Skipping the read grace only affects readers that are still in deleted records. The delay of a ledger that its
- * writer did not close protects against bookies that forget a fence (SI28), so such a ledger is deleted only if the
- * caller confirms that its bookies reject appends to deleted ledgers (R65a).
+ * <p>Skipping the read grace period only affects readers that are still reading deleted records. A ledger that its
+ * writer did not close has a further delay, because bookies forget the fence of a deleted ledger (SI28). Such a ledger
+ * is deleted only if {@code remembersDeletions} confirms that all its bookies reject appends to it afterwards (R65a).
  *
  * <p>Thread safety: {@link #run} may be called from any thread, once. All state is confined to the loop.
  */

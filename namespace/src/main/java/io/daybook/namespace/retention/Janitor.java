@@ -47,13 +47,13 @@ import org.slf4j.LoggerFactory;
  * streams, and deletes orphaned ledgers. A failure for one stream is logged and {@linkplain DutyReporter reported},
  * does not affect the others, and is retried.
  *
- * <p>Streams are maintained at the times of the {@link MaintenanceSchedule}, which follows their changes. A sweep over
- * all streams builds that schedule after an election or a lost connection, and otherwise runs slowly, as a safety net.
- * If the store does not report changes, every sweep runs at full speed. A frequent task maintains the streams in the
- * {@link TruncationQueue} and those whose writer seems dead.
+ * <p>Streams are maintained at the times of the {@link MaintenanceSchedule}, which change events keep current. A
+ * <em>sweep</em> over all streams builds that schedule after an election or a lost connection, and otherwise runs
+ * slowly, as a safety net. If the store does not report changes, every sweep runs at full speed. A frequent task
+ * maintains the streams in the {@link TruncationQueue} and those whose writer seems dead.
  *
  * <p>Several processes may run a janitor, but only the winner of a {@link LeaderElection} starts any work. The election
- * merely avoids duplicate work: concurrent rounds are safe.
+ * merely avoids duplicate work: several janitors can safely work at the same time.
  *
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
@@ -66,15 +66,13 @@ public final class Janitor implements AutoCloseable {
     private static final Duration OVERDUE_AFTER = Duration.ofHours(1);
     private static final int PARTITION_PARALLELISM = 16;
 
-    /**
-     * A purge takes a dozen requests, so one at a time would fall behind applications that delete streams concurrently.
-     */
+    /** A purge takes a dozen requests, so serial purges would fall behind clients that delete streams concurrently. */
     private static final int PURGE_PARALLELISM = 16;
 
-    /** The pause between two sweeps while events report all changes. */
+    /** The pause between two sweeps while events report all changes, as a multiple of the janitor's interval. */
     private static final int SAFETY_SWEEP_INTERVALS = 15;
 
-    /** Rewrites read one segment at a time and at a limited rate, so they need little of what readers get. */
+    /** Rewrites read one segment at a time at a limited rate, so they get only 1/8 of the readers' archive memory. */
     private static final int ARCHIVE_MEMORY_DIVISOR = 8;
 
     private final MetaStore store;
@@ -188,7 +186,7 @@ public final class Janitor implements AutoCloseable {
         this.reporter = new DutyReporter(context, worker.id(), this::retryFailed);
     }
 
-    /** Joins the election, and runs rounds whenever this process is the leader. */
+    /** Joins the election, and maintains the namespace whenever this process is the leader. */
     public void start() {
         start(REWRITE_RATE);
     }
@@ -221,8 +219,8 @@ public final class Janitor implements AutoCloseable {
     }
 
     /**
-     * Also copies the namespace's defaults, access rules and group offsets to its archive, whenever this janitor is
-     * elected.
+     * Starts to copy the namespace's defaults, access rules and group offsets to its archive periodically, while this
+     * janitor is the leader.
      *
      * @hidden
      */
@@ -326,7 +324,7 @@ public final class Janitor implements AutoCloseable {
 
     private Promise<Void> runUrgentWork() {
         if (!election.isLeader()) {
-            // Visits that were in flight when the election was lost can fail later.
+            // Repeated on every call, because maintenance that was in flight when leadership ended can fail later.
             maintenance.forgetFailures();
             forgetPurgesExcept(List.of());
             return loop.completed(null);
@@ -350,7 +348,8 @@ public final class Janitor implements AutoCloseable {
     }
 
     /**
-     * A round finishes a purge only on its own connection, because a restore can bring back what it has deleted so far.
+     * Purges the deleted streams in the trash. The round stops if the session or connection changes, because a restore
+     * may then have brought back what a purge has deleted so far.
      */
     private Promise<Void> runRound() {
         long session = context.streams().sessionId();
@@ -385,9 +384,7 @@ public final class Janitor implements AutoCloseable {
                 .forEach(stream -> problems.forget(Duty.DUTY_PURGE, stream));
     }
 
-    // ---- the steps of a round
-
-    /** Maintains every stream. A slow sweep gives way to one that rebuilds the schedule. */
+    /** Maintains every stream. A slow sweep stops early if the schedule must be rebuilt by a sweep at full speed. */
     private Promise<Void> sweep() {
         if (!election.isLeader()) {
             return loop.completed(null);
@@ -496,7 +493,7 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(done -> deleteWithPages(stream, pinned));
     }
 
-    /** Ends a purge. Until then, the next round resumes it. */
+    /** Ends a purge. As long as the trash node exists, the next round resumes the purge. */
     private Promise<Void> deleteTrashNode(StreamId stream, MetaStore pinned) {
         return ignoreMissingNode(pinned.delete(layout.trash(stream), MetaStore.ANY_VERSION, loop)
                 .thenRun(() -> Deletions.LOG.info(
@@ -515,7 +512,7 @@ public final class Janitor implements AutoCloseable {
 
     // ---- metadata operations that tolerate a missing node
 
-    /** Does nothing without the trash node, because a restore in the middle of a purge can bring the stream back. */
+    /** Deletes nodes only while the stream's trash node exists, because a restore can bring the stream back. */
     private Promise<Void> deleteIfInTrash(StreamId stream, List<String> paths, MetaStore pinned) {
         List<Op> all = new ArrayList<>();
         all.add(new Op.CheckVersion(layout.trash(stream), MetaStore.ANY_VERSION));

@@ -40,7 +40,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     private static final int BACKOFF_DOUBLINGS_MAX = 5;
     private static final int HEAP_DIVISOR = 8;
 
-    // How long a due pass may take to complete. A maximum lag shortens this time.
+    // A due pass is reported as overdue after the stream's maximum compaction lag, clamped to this range.
     private static final Duration OVERDUE_AFTER_MAX = Duration.ofHours(6);
     private static final Duration OVERDUE_AFTER_MIN = Duration.ofMinutes(15);
 
@@ -79,7 +79,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         memoryBytes = Math.min(memory.bytes(), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     }
 
-    /** Lets the streams whose last pass has failed start another, and returns them. */
+    /** Ends the backoff of the streams whose last pass has failed, and returns these streams. */
     List<StreamId> endBackoffs() {
         List<StreamId> failing = context.problems().failing(Duty.DUTY_COMPACTION);
         retriedEarly.addAll(failing);
@@ -128,7 +128,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
             context.problems().onWaiting(Duty.DUTY_COMPACTION, id, stream.name(), 0, overdueAfter(stream));
         }
         Mutation change = dueChange(plan, passDue);
-        // No event reports the movement of a cursor, or the end of a restore or a backoff.
+        // Poll in these cases, because no event reports the movement of a cursor, or the end of a restore or a backoff.
         boolean polls = passDue
                 || change != null
                 || (stream.config().retention().unread() && plan.limit() < stream.endOfEnded());

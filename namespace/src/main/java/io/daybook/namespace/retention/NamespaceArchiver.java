@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the archive's {@code namespace} object current. A newly elected janitor reads the object once, so that a
- * failover causes no extra write.
+ * Periodically copies a namespace's defaults, access rules and group offsets to the archive's {@code namespace} object
+ * if they have changed. A newly elected janitor first reads that object, so that a failover causes no extra write.
  *
  * <p>Thread safety: confined to the archive's loop, except {@link #start} and {@link #close}.
  */
@@ -110,7 +110,7 @@ final class NamespaceArchiver {
 
     private Promise<Void> update(ArchiveNamespace before, NamespacePolicy policy) {
         stored = before;
-        // A time far in the future comes from a wrong clock, and delays nothing.
+        // Limit the rate of writes. A stored time far in the future comes from a wrong clock, and delays nothing.
         if (before.getWrittenMs() != 0
                 && Math.abs(loop.clock().millis() - before.getWrittenMs()) < ArchivePlan.INFO_INTERVAL.toMillis()) {
             return loop.completed(null);
@@ -150,7 +150,7 @@ final class NamespaceArchiver {
                         "the access rules in " + context.layout().access()));
     }
 
-    /** A proxy without a Kafka port cannot read the groups, and keeps the offsets that another process has written. */
+    /** Reads the group offsets. A proxy without a Kafka port cannot, so it keeps the offsets in {@code before}. */
     private Promise<List<ArchiveGroupOffset>> readOffsets(ArchiveNamespace before) {
         if (groups == GroupSource.NONE) {
             return loop.completed(before.getOffsetsList());

@@ -85,7 +85,7 @@ final class OrphanAudit {
             StreamMetadata stream = found.value();
             boolean creatorOwnsStream = stream.owner() != null && stream.epoch() == creator.epoch();
 
-            // The reconciliation of a held stream may still add the ledger to it.
+            // A restore holds (blocks) a stream until it is reconciled with its ledgers, which may add this ledger.
             return !stream.references(ledger)
                     && !creatorOwnsStream
                     && !StreamAccess.isSkipped(stream, Operation.MAINTAIN);

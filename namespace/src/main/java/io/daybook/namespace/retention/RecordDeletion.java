@@ -240,7 +240,7 @@ public final class RecordDeletion {
                                 .thenAccept(LedgerReader::close)));
     }
 
-    /** To a client that the bookies deny, an intact segment looks lost. Any other failure is expected of a lost one. */
+    /** Ignores all failures of a request except a denial of access, which would make an intact segment look lost. */
     private Promise<Void> failIfDenied(String effect, SegmentInfo segment, CompletableFuture<Void> request) {
         return Async.withTimeout(loop, FENCE_TIMEOUT, "a request for ledger " + segment.ledger(), request)
                 .recover(Exception.class, failure -> {

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Schedules the {@link RewriteJob}s of one worker. A <em>visit</em> follows each change of a stream, and each time at
- * which one of its plans changes. It reads the stream once, and passes it to every job. A job that has work gets a
- * <em>run</em>. Each job runs one stream at a time, because a run may need all the memory of that job.
+ * Schedules the {@link RewriteJob}s of one worker. A <em>visit</em> reads a stream's metadata once, and asks every job
+ * whether it has work. A stream is visited after each change, and at the times that the jobs request. A <em>run</em>
+ * does that work. Each job runs one stream at a time, because a run may need all the memory of that job.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -82,7 +82,7 @@ final class RewriteScheduler {
         return !visits.isClosed();
     }
 
-    /** Visits a stream soon, and immediately if a job has work in it, because a command may be waiting for that. */
+    /** Visits a stream soon, or immediately if a job applies to it, because a command may be waiting for that job. */
     void onStreamChanged(StreamId stream) {
         for (Lane<?> lane : lanes) {
             if (!lane.isAssigned(stream)) {
@@ -102,7 +102,7 @@ final class RewriteScheduler {
 
     private Promise<Void> visit(StreamId id) {
         StreamMetadataHandle handle = rewrites.handleInSession(id);
-        // A change that this read misses is reported afterwards, and each run starts with a linearizable read.
+        // A stale read is safe: a missed change causes another visit, and each run starts with a linearizable read.
         Promise<@Nullable Versioned<StreamMetadata>> read = context.streams().read(id, loop);
         return Async.forEach(
                         loop,
@@ -113,7 +113,7 @@ final class RewriteScheduler {
                 .thenCompose(done -> pacer.afterStep());
     }
 
-    /** The streams and the runs of one job. */
+    /** The scheduling state of one job: the streams that it applies to, and those that are queued for a run. */
     private final class Lane<P> {
         private final RewriteJob<P> job;
         private final PeriodicTask runs;
@@ -166,7 +166,7 @@ final class RewriteScheduler {
             StreamId id = queue.iterator().next();
             queue.remove(id);
             runs.trigger();
-            // Another job may be busy with the stream, and end without a change that would cause a visit.
+            // This run is skipped if another job is busy with the stream. That job may cause no visit, so schedule one.
             if (job.usesRewriteSlot() && rewrites.isBusy(id)) {
                 due.add(id, Duration.ZERO);
             }
@@ -183,8 +183,8 @@ final class RewriteScheduler {
                     .unlessRestoring(
                             () -> handle.read()
                                     .thenCompose(stream -> job.usesRewriteSlot() && rewrites.holdsSlot(stream)
-                                            // The slot is from an attempt that has failed, or that a restore has
-                                            // brought back.
+                                            // The slot still names this worker after a failed attempt, or because a
+                                            // restore has brought it back.
                                             ? rewrites.cancel(id)
                                             : withPlan(
                                                     id,
@@ -199,7 +199,7 @@ final class RewriteScheduler {
             if (failure instanceof StreamException.Deleted) {
                 forget(id);
             } else if (isOpen() && isAssigned(id)) {
-                // The janitor warns of unreadable streams and of outages in general.
+                // Warn once, and only for this job's streams. The janitor warns of unreadable streams and outages.
                 LOG.atLevel(
                                 !Rewrites.isOutage(failure) && planned.contains(id) && failing.add(id)
                                         ? Level.WARN

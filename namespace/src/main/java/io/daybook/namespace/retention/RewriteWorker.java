@@ -18,15 +18,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a {@link SegmentMerger}, a {@link KeyCompactor} and an {@link Archiver} in the background. Every process with
- * a janitor runs one, whether that janitor is elected or not. The registered workers divide the buckets of streams
- * among them by rendezvous hashing. If two of them choose the same stream, one only wastes its work.
+ * a janitor runs a worker, whether that janitor is elected or not. The registered workers {@linkplain WorkerShare
+ * divide the streams} by rendezvous hashing. If two workers choose the same stream, one only wastes its work.
  *
  * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
 final class RewriteWorker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RewriteWorker.class);
 
-    /** The interval of the work that is not urgent: merging, and checking the registration. */
+    /** The interval of non-urgent work (merging, and checking the registration), in janitor intervals. */
     private static final int JANITOR_ROUNDS_PER_ROUND = 10;
 
     private final JanitorContext context;
@@ -56,7 +56,7 @@ final class RewriteWorker implements AutoCloseable {
                 .addAllFeatures(StreamFeature.supported())
                 .build()
                 .toByteArray();
-        // An election with one candidate keeps an ephemeral node across sessions.
+        // This worker is the only candidate. The election just recreates its ephemeral node in each new session.
         this.registration = LeaderElection.singleNode(
                 context.store(), context.layout().workers() + "/" + id, record, loop, registered -> {});
         this.rounds = new PeriodicTask(
@@ -67,7 +67,7 @@ final class RewriteWorker implements AutoCloseable {
         return id;
     }
 
-    /** Ends the backoffs of failed passes and copies. May be called from any thread. */
+    /** Retries failed compaction passes and archive copies without their backoff. May be called from any thread. */
     void retryFailed() {
         Async.run(loop, () -> {
             compactor.endBackoffs().forEach(scheduler::onStreamChanged);

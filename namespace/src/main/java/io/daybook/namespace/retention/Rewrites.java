@@ -29,8 +29,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the merges, compaction passes and copies of one worker share: its id in the rewrite slots of streams, and its
- * rate limit.
+ * The state that the jobs of one {@link RewriteWorker} share: its read rate limit, and its use of rewrite slots. A
+ * <em>rewrite slot</em> is a field in a stream's metadata that lets one merge, trim or compaction at a time replace
+ * segments. It names the new ledger and, except for a trim, the worker that fills that ledger.
  *
  * <p>Thread safety: confined to the worker's loop, except {@link #setRate} and {@link #close}.
  */
@@ -43,7 +44,7 @@ final class Rewrites {
     private final Loop loop;
     private final Set<StreamId> busy = new LinkedHashSet<>();
 
-    /** The streams whose rewrite slot may still name this worker. Another worker may have their bucket by now. */
+    /** The streams whose rewrite slot may still name this worker, even if they are now assigned to another worker. */
     private final Set<StreamId> unfinished = new LinkedHashSet<>();
 
     private long pacedUntilNanos;
@@ -75,8 +76,8 @@ final class Rewrites {
     }
 
     /**
-     * Returns the time before which a segment must have been closed, so that no writer resolves an append by its epoch
-     * any more.
+     * Returns the time before which a segment must have been closed to count as settled. The writer of a segment that
+     * was closed later may still look up the outcome of an append by its epoch, which a merge would prevent.
      */
     long settledBeforeMillis() {
         return context.clock().earliestMillis()
@@ -98,8 +99,8 @@ final class Rewrites {
     }
 
     /**
-     * A replacement brings evicted records back to the bookies until it is copied, so it waits if the archive is
-     * behind.
+     * Returns whether the adjacent segments in {@code run} may be replaced now. Replacing evicted segments brings their
+     * records back to the bookies until the result is archived, so it must wait while the archive is far behind.
      */
     static boolean canStart(StreamMetadata stream, List<SegmentInfo> run) {
         return canStart(stream, run.size())
@@ -112,7 +113,7 @@ final class Rewrites {
                                 < UNCOPIED_BYTES_MAX);
     }
 
-    /** Returns whether a failure passes by itself: an outage of the metadata store, an ended session or a restore. */
+    /** Returns whether a failure is transient: an outage of the metadata store, an ended session or a restore. */
     static boolean isOutage(Throwable failure) {
         Throwable cause = failure instanceof StreamException.Unavailable ? failure.getCause() : failure;
         return cause == null || (cause instanceof MetaException meta && meta.kind() != MetaException.Kind.REFUSED);
@@ -150,8 +151,8 @@ final class Rewrites {
     }
 
     /**
-     * Runs a rewrite, except during a restore. A failed one is cancelled at once if possible, because it keeps the
-     * janitor from trimming the stream.
+     * Runs a rewrite, except during a restore. If the rewrite fails, its slot is freed immediately if possible, because
+     * an occupied slot keeps the janitor from trimming the stream.
      */
     Promise<StreamMetadata> attempt(StreamMetadata stream, Supplier<Promise<StreamMetadata>> rewrite) {
         return context.restore()
@@ -173,8 +174,8 @@ final class Rewrites {
     }
 
     /**
-     * Runs {@code replace}, or {@code replan} with newer metadata if {@link SegmentTimes#beforeReplacing} had to change
-     * the run. Completes with {@code duringRestore} if it may not.
+     * Runs {@code replace}, unless {@link SegmentTimes#beforeReplacing} must first store times for {@code run}. In that
+     * case, stores them and calls {@code replan} instead, or completes with {@code duringRestore} in a restore.
      */
     <T extends @Nullable Object> Promise<T> keepingTimes(
             StreamMetadataHandle handle,
@@ -240,7 +241,7 @@ final class Rewrites {
                 loop);
     }
 
-    /** Completes when the worker may continue after reading {@code bytes}. The time since the previous read counts. */
+    /** Completes when the rate limit allows another read after {@code bytes}. Time since the last read is credited. */
     Promise<Void> pace(long bytes) {
         if (closed) {
             return loop.failed(

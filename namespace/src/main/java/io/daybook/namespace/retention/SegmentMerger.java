@@ -34,7 +34,7 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
     private static final Duration POSTPONEMENT = Duration.ofHours(6);
     private static final int POSTPONED_LEDGERS_MAX = 100_000;
 
-    /** How long a permission lasts. It is short, because a server can be rolled back to a release without merging. */
+    /** How long a positive {@link #permitted} is cached. A server can be rolled back to a release without merging. */
     private static final Duration PERMISSION_TIME = Duration.ofSeconds(2);
 
     private final NamespaceFeatures features;
@@ -43,15 +43,15 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
     private final Loop loop;
 
     /**
-     * The ledgers of the runs that could not be merged. A damaged run would otherwise be copied again and again, and
-     * block the later ones.
+     * The ledgers of the segments whose merge has failed, which are skipped for a while. A damaged segment would
+     * otherwise be copied again and again, and block the merging of later segments.
      */
     private final Cache<LedgerId, Boolean> postponed;
 
-    /** When each stream is next considered. Merging is not urgent, and longer runs need fewer merges. */
+    /** When each stream is next considered. Merging is not urgent, and waiting lets one merge cover more segments. */
     private final Map<StreamId, Deadline> nextAttempts = new LinkedHashMap<>();
 
-    /** The last check of whether all servers can read merged segments. It reads the registration of every process. */
+    /** Whether all servers can read merged segments. Cached, because the check reads every process's registration. */
     private boolean permitted;
 
     private Deadline nextPermissionCheck;

@@ -62,9 +62,7 @@ final class StreamMaintenance {
      */
     private final Set<StreamId> running = new LinkedHashSet<>();
 
-    /**
-     * The oversized segments whose batches are too large for a rewrite to free enough space. They are not tried again.
-     */
+    /** Oversized segments that are not trimmed again, because their batches are too large to free enough space. */
     private final Cache<Oversized, Boolean> indivisible =
             Caches.builder().maximumSize(INDIVISIBLE_SEGMENTS_MAX).build();
 
@@ -113,7 +111,7 @@ final class StreamMaintenance {
                 });
     }
 
-    /** The first failure of each duty during one visit of a stream. */
+    /** The first failure of each duty during one call of {@link #maintain}. */
     private final class Visit {
         private final Map<Duty, Throwable> failures = new EnumMap<>(Duty.class);
         private String name = "";
@@ -134,7 +132,7 @@ final class StreamMaintenance {
         }
     }
 
-    /** Makes the streams due whose last visit has failed. */
+    /** Schedules immediate maintenance for the streams whose last maintenance has failed. */
     void retryFailed() {
         DUTIES.forEach(duty -> context.problems().failing(duty).forEach(schedule::visitNow));
     }
@@ -312,7 +310,7 @@ final class StreamMaintenance {
     private boolean canTrim(StreamMetadata stream, SegmentInfo segment) {
         Archive archive = context.streams().archive();
         if (segment.evicted() && archive != null && archive.hasFailedRecently()) {
-            // The other streams would have to wait for the timeout.
+            // The trim would read the failing archive, and its timeout would delay the maintenance of other streams.
             return false;
         }
         int index = stream.segments().indexOf(segment);

@@ -15,10 +15,10 @@ import java.util.function.Supplier;
 
 /**
  * The durable set of truncated streams whose space has not been freed yet, with one node per stream. The janitor
- * processes the queue independently of its rounds over all streams.
+ * processes the queue independently of its sweeps over all streams.
  *
- * <p>Older clients truncate without queueing, and older janitors ignore the queue. The rounds free the space in both
- * cases.
+ * <p>Older clients truncate without queueing, and older janitors ignore the queue. The regular maintenance of the
+ * streams frees the space in both cases.
  *
  * <p>Thread safety: confined to one loop.
  */

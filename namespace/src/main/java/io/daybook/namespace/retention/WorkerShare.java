@@ -20,9 +20,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Follows which streams one worker has for each job. The workers that have a job's feature divide the buckets of
- * streams among them. It reports each stream of a bucket that the worker gains for a job, and all its streams if
- * changes may have been missed. Otherwise it sends no requests.
+ * Tracks which streams are assigned to one worker for each job. Streams are grouped into buckets by id, and the workers
+ * that support a job's feature divide the buckets among them. Calls {@code visit} for each stream of a newly assigned
+ * bucket, and for all assigned streams if changes may have been missed. Otherwise it sends no requests.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -34,10 +34,10 @@ final class WorkerShare {
     private final Loop loop;
     private final PeriodicTask sweeps;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
-    // The features for which the streams of each bucket have been reported.
+    // For each bucket, the features for which its streams have already been visited.
     private Map<String, List<StreamFeature>> swept = new TreeMap<>();
     private BooleanSupplier followsChanges = () -> false;
-    // Has only the features that the namespace permits.
+    // The ids of the workers that support each feature. Features that the namespace does not permit are absent.
     private Map<StreamFeature, List<String>> workers = Map.of();
     private boolean outdated = true;
 
@@ -102,7 +102,7 @@ final class WorkerShare {
         outdated = false;
         NamespaceFeatures stored = context.features();
         Map<StreamFeature, List<String>> current = new EnumMap<>(StreamFeature.class);
-        // If a stale listing still had a worker that has died, its streams would have no worker until the next change.
+        // Sync first. A stale listing could include a dead worker, whose streams would be idle until the next change.
         return context.store()
                 .getLinearizable(context.layout().workers(), loop)
                 .thenCompose(synced -> stored.policy())
@@ -133,7 +133,7 @@ final class WorkerShare {
                 ? loop.completed(null)
                 : context.store()
                         .childrenOrEmpty(context.layout().streams() + "/" + bucket, loop)
-                        // The janitor's sweep warns of other nodes.
+                        // Skip the nodes that are not stream ids. The janitor's sweep warns of them.
                         .thenApply(nodes -> nodes.stream()
                                 .filter(node -> node.matches("(?!0+$)[0-9a-f]{16}"))
                                 .map(StreamId::parse)

@@ -168,18 +168,19 @@ final class StreamCalls {
                 .thenApply(Messages::txids);
     }
 
-    /** Fails with Unsupported if the proxy is too old for {@code position}, which it would take for the head. */
+    /** Fails with Unsupported if the proxy is too old to know {@code position}, and would mistake it for the head. */
     CompletableFuture<?> requireSupport(StartPosition position) {
         if (position.kind() != StartPosition.Kind.EXACT_TXID) {
             return CompletableFuture.completedFuture(null);
         }
-        // The first txid may need the archive, and every proxy that has that feature supports the position.
+        // The txids call probes for support, but may have to read the archive. It is skipped if the proxy reports
+        // archive settings, because every such proxy supports the position.
         return lookUp(false)
                 .thenCompose(
                         found -> found.getConfig().hasArchive() ? CompletableFuture.completedFuture(null) : txids());
     }
 
-    /** Makes this client the leader of the stream, which was last seen at {@code epoch}. */
+    /** Fences the current writer and makes this client the stream's leader. {@code epoch} is the last one seen. */
     CompletableFuture<TakeOverResponse> takeOver(long epoch) {
         return takeOver(epoch, 1);
     }
@@ -225,7 +226,7 @@ final class StreamCalls {
                 });
     }
 
-    /** Ends a leadership, without waiting for proxies that are unavailable. */
+    /** Gives up the leadership from {@link #takeOver}, without waiting for proxies that are unavailable. */
     CompletableFuture<TailResponse> resign(ProxiedRequest leader) {
         WriterCommand command = WriterCommand.of(WriterCommand.Kind.RESIGN, AppendOptions.DEFAULT.withProxied(leader));
         return RetriedCall.probe(
@@ -239,9 +240,9 @@ final class StreamCalls {
     }
 
     /**
-     * Completes with an OwnershipLost if {@code failure} shows that {@code writer} has been replaced. A proxy cannot
-     * check a leader while a direct writer owns the stream. Its report of that owner may be older than the leader, so
-     * it is confirmed with a new request.
+     * Completes with an OwnershipLost if {@code failure} shows that {@code writer} has been replaced. While a direct
+     * writer owns the stream, a proxy cannot check the epoch of a leader, and only reports that owner. The report may
+     * predate the leader's takeover, so the stream is described again to confirm it.
      */
     CompletableFuture<Optional<StreamException>> replacement(StreamException failure, ProxiedRequest writer) {
         if (failure instanceof StreamException.FenceRejected rejected && rejected.writerReplaced()) {
@@ -262,8 +263,8 @@ final class StreamCalls {
     }
 
     /**
-     * Waits until no direct writer owns the stream, and describes it. Fails with Owned if a live one still does at the
-     * deadline.
+     * Waits until no direct writer owns the stream, and then describes the stream. Fails with Owned if a live direct
+     * writer still owns it at the deadline.
      */
     CompletableFuture<StreamInfo> awaitRelease(StreamInfo seen, Deadline deadline) {
         if (!isDirect(seen.owner())) {

@@ -116,7 +116,7 @@ final class AdminConnection implements AutoCloseable {
         } catch (CompletionException thrown) {
             Throwable failure = Futures.cause(thrown);
             if (failure instanceof UnsupportedSaslMechanismException && token != null) {
-                // Over HTTP and gRPC, a proxy without token keys also serves a client that sends a token.
+                // The proxy has no token keys. Retry without the token, which it would also ignore over HTTP and gRPC.
                 token = null;
                 admin.close(Duration.ZERO);
                 admin = connect();

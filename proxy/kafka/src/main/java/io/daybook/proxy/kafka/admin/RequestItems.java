@@ -39,7 +39,7 @@ final class RequestItems {
         return Futures.all(results);
     }
 
-    /** Serves the items of a request that changes topics. Items with the same key get one result, which is a failure. */
+    /** Serves items as {@link #serve} does, except that items with the same key get a single result: a failure. */
     static <T, R> CompletableFuture<List<R>> serveDistinct(
             Collection<T> items,
             Function<T, Object> key,

@@ -104,12 +104,11 @@ public final class TopicChange {
     }
 
     /**
-     * Prevents that a table gets a retention limit from the defaults because a request resets that config. If the limit
-     * would apply, the request fails. While the retention is suspended, the config keeps its value, because
-     * {@code delete} may return to the cleanup policy, and tools such as MirrorMaker delete every config that is not
-     * set.
+     * Keeps a request that resets a retention config from giving a compacted topic a default limit, which would delete
+     * keys. If the cleanup policy includes {@code delete}, the request fails. Otherwise the config keeps its value,
+     * because {@code delete} may be added later, and tools such as MirrorMaker reset every config that is not set.
      *
-     * <p>As in Kafka, the default applies if Kafka clients have set the config, and have chosen the cleanup policy.
+     * <p>As in Kafka, the default does apply if Kafka clients have set the config and chosen the cleanup policy.
      */
     private TopicConfig keepingKeys(TopicConfig first, TopicConfig current, TopicConfig next) {
         if (!current.stream().compaction().enabled() || !next.describedCleanup().compacts()) {
@@ -150,10 +149,10 @@ public final class TopicChange {
     }
 
     /**
-     * If native clients have given the partitions different policies, the topic is described with all of them. A tool
-     * that sends this description back does not mean to remove records from further partitions. An edit of the list
-     * must not leave {@code compact} in some partitions only, because the policy of partition 0 decides whether the
-     * whole topic needs keys.
+     * Refuses unsafe edits of {@code cleanup.policy} if native clients have given the partitions different policies.
+     * The topic is then described with the union of the policies, and a tool that sends this value back does not mean
+     * to remove records from further partitions. Other edits must not leave {@code compact} in only some partitions,
+     * because the policy of partition 0 decides whether the whole topic needs keys.
      */
     private void checkMixedCleanup(TopicInfo topic, UnaryOperator<TopicConfig> change) {
         Cleanup described = topic.described().cleanup();
@@ -240,7 +239,7 @@ public final class TopicChange {
                 && setting.getter().apply(partition).equals(setting.getter().apply(first));
     }
 
-    /** A client that omits a retention may not know of one that comes from a native client or from earlier defaults. */
+    /** Refuses to lower an omitted retention that no Kafka client has set, because the caller may not know of it. */
     private static void checkKeepsRecords(
             TopicSetting setting, TopicConfig first, TopicConfig partition, TopicDefaults defaults) {
         Object current = setting.getter().apply(partition);

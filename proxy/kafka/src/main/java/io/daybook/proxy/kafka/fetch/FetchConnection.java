@@ -22,8 +22,8 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches of one connection, and the session and the readers that are kept between them. A connection has at most one fetch
- * in flight.
+ * Serves the fetches of one connection, at most one at a time, and keeps the fetch session and the partition readers
+ * between them. A partition that is behind needs a <em>turn</em> from {@link CatchUpTurns} to be read.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -31,7 +31,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private static final long SWEEP_INTERVAL_MILLIS = 250;
     private static final long SUSPEND_AFTER_NANOS = 1_000_000_000;
     private static final long CLOSE_AFTER_NANOS = 60_000_000_000L;
-    // The read-ahead of idle partitions is dropped above this fraction of the budget, long before memory is scarce.
+    // Idle partitions drop their read-ahead once a quarter of the response budget is used, long before it is scarce.
     private static final int IDLE_MEMORY_DIVISOR = 4;
     private static final int TURNS_MIN = 16;
     private static final int TURNS_MAX = 64;
@@ -104,7 +104,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         boolean afterOutage = old != null && old.error() == Errors.KAFKA_STORAGE_ERROR;
         PartitionReader reader = new PartitionReader(
                 partition, stream, offset, afterOutage, components, executor, turns, this::onChange);
-        // The old reader closes second, so that what is known about the partition stays available for an outage.
+        // Close the old reader last, or the shared watermark is dropped and an outage could prevent reloading it.
         discard(target);
         if (old != null && old.stream().equals(stream.id()) && old.wasLeader()) {
             reader.onLeading();
@@ -158,7 +158,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
                 reader.suspend();
             } else if (idleNanos > SUSPEND_AFTER_NANOS
                     && (current != null || now - respondedNanos < SUSPEND_AFTER_NANOS)) {
-                // The consumer is fetching other partitions.
+                // The consumer is fetching only other partitions, which may be waiting for this reader's turn.
                 reader.offerTurn();
             }
         }

@@ -35,7 +35,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 final class ListOffsetsHandler implements ApiHandler {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(25);
     private static final Duration ARCHIVE_TIMEOUT = Duration.ofSeconds(5);
-    /** Long enough for the bookies to report the end of an open segment. */
+    /** Limits a lookup during a metadata outage. Long enough for the bookies to report the end of an open segment. */
     private static final Duration OUTAGE_TIMEOUT = Duration.ofMillis(1_500);
     /** Thousands of simultaneous lookups would be so slow that each is repeated in the metadata store. */
     private static final int PARALLELISM = 64;
@@ -148,8 +148,8 @@ final class ListOffsetsHandler implements ApiHandler {
     }
 
     /**
-     * Fails a search that may be waiting for the archive, so that the other partitions get their response. Its
-     * downloads continue, and serve the client's retry.
+     * Fails a slow search in a stream with evicted segments, so that a wait for the archive does not delay the response
+     * for the other partitions. The search's downloads continue, and serve the client's retry.
      */
     private CompletableFuture<Found> limitIfEvicted(
             LogStream stream, Duration timeout, CompletableFuture<Found> search) {

@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  * any       -> CLOSED
  * </pre>
  *
- * <p>The head and the tail come from the stream's shared tail, so they are current wherever the consumer reads. For
- * each fetch, a {@link WatermarkCheck} raises the tail to the last acknowledged record.
+ * <p>The head and the tail come from the <em>shared tail</em>, the one read of the newest records that all followers of
+ * the stream share, so they are current wherever the consumer reads. For each fetch, a {@link WatermarkCheck} raises
+ * the tail to the last acknowledged record. A reader that is behind needs a {@linkplain CatchUpTurns turn} to read.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -49,15 +50,15 @@ final class PartitionReader implements CatchUpTurns.Holder {
             ReaderOptions.skipping(Gap.Reason.REMOVED).withStored(true);
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_BYTES_MAX = 1 << 20;
-    // How long an offset beyond the committed tail of a direct writer has to appear.
+    // How long to wait for a position beyond a direct writer's committed tail before checking if it is out of range.
     private static final long UNCERTAIN_TAIL_NANOS = 5_000_000_000L;
     private static final long LOCATE_BACKOFF_MILLIS = 100;
     // A turn in which no record has arrived for this long is given up, so that it cannot block the other partitions.
     private static final long STUCK_TURN_NANOS = 5_000_000_000L;
-    // An outage of the archive can affect many partitions, each of which would take a whole turn.
+    // The same limit for reads of the archive. It is shorter, because an archive outage can stall many partitions.
     private static final long STUCK_ARCHIVE_TURN_NANOS = 500_000_000;
 
-    // How long a failure is repeated before the partition is read again. Consumers retry without a backoff.
+    // How long fetches get the same error before the partition is read again. Consumers retry without a backoff.
     private static final long RETRY_BACKOFF_NANOS = 500_000_000;
 
     // A consumer that fetches again within this time is not kept waiting for records that the bookies do not show yet.
@@ -269,7 +270,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     private void endTurn(Source current) {
         if (!current.shared) {
-            // A new follower has no private reader, whose memory the next partition needs.
+            // Replacing the follower frees its private reader, whose memory the next partition needs.
             replaceSource();
         }
         turns.leave(this);
@@ -465,10 +466,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /**
-     * Updates the offsets and the error for the current fetch, given the result of its {@link
-     * EndOffsets#confirmOwners}.
-     */
+    /** Updates the offsets and the error for a fetch, given the result of its {@link EndOffsets#confirmOwners}. */
     void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.
@@ -479,7 +477,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
             confirm(ownersConfirmed);
         }
         if (isIncomplete()) {
-            // Memory may no longer be scarce.
+            // Reading may have stopped because memory was scarce, so try again.
             readAhead();
         }
     }

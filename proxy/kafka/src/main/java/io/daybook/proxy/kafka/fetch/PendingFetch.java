@@ -35,14 +35,14 @@ import org.jspecify.annotations.Nullable;
  * One Fetch request, from its arrival until its response. The response is sent when {@code min_bytes} are buffered,
  * when a partition has an error that a retry would not clear, or after {@code max_wait_ms}.
  *
- * <p>Like a read of a local log, the response first waits for what already exists. Each wait is limited, so that one
- * unavailable partition does not hold up the others:
+ * <p>A Kafka broker returns the records that exist when a fetch arrives, so this class first waits until it has read
+ * them. Each wait is limited, so that one unavailable partition does not hold up the others:
  *
  * <ul>
- *   <li>for anything while the response has no records, by {@link #LOAD_TIMEOUT_NANOS}, or for a new reader by
+ *   <li>while the response has no records, it waits up to {@link #LOAD_TIMEOUT_NANOS}, or for a new reader up to
  *       {@link #FIRST_LOAD_TIMEOUT_NANOS}; the partition is then reported as unavailable;
- *   <li>for the confirmation of a high watermark, by the {@link WatermarkCheck};
- *   <li>for the offsets of a new reader, and further records within the request's limits, by the {@link ReadWait}.
+ *   <li>{@link WatermarkCheck} limits the wait for the confirmation of a high watermark;
+ *   <li>{@link ReadWait} limits the wait for the offsets of a new reader, and for further records that would fit.
  * </ul>
  *
  * <p>Thread safety: confined to the connection's thread.
@@ -73,7 +73,7 @@ final class PendingFetch {
         /** Closes the reader of a partition, if it has one. */
         void discard(FetchTarget target);
 
-        /** Returns whether some partitions wait for a turn to be read. */
+        /** Returns whether some partitions wait for a {@linkplain CatchUpTurns turn} to be read. */
         boolean areTakingTurns();
 
         /** Gives the turns of the partitions that have been read to those that wait. */
@@ -135,7 +135,7 @@ final class PendingFetch {
     private final List<Slot> ranked;
     private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
     private final CompletableFuture<Boolean> ownersConfirmed;
-    // Whether that check waits for other fetches, because this one has nothing to send yet.
+    // Whether the check behind ownersConfirmed is delayed, to share it with other fetches while nothing can be sent.
     private boolean checkDeferred;
     private @Nullable ScheduledFuture<?> timer;
     private long timerNanos;
@@ -212,9 +212,7 @@ final class PendingFetch {
                 : components.streams().topic(request.caller(), Action.READ, topic.name());
     }
 
-    /**
-     * An open reader does not wait for a lookup that is not cached, so that a slow metadata store does not delay it.
-     */
+    /** Gives a slot its reader. An open reader is used before the lookup ends, so a slow store does not delay it. */
     private void findReader(Slot slot, CompletableFuture<Topic> lookup) {
         use(slot, readers.find(slot.target, slot.offset));
         if (lookup.isDone()) {
@@ -259,11 +257,14 @@ final class PendingFetch {
                 topic.settings(), request.context().clientInformation.softwareName(), request.version()));
     }
 
-    /** Sends a consumer that has come to the leader on to a new one. If it stays, its next fetch is served. */
+    /**
+     * Refuses the partition with NOT_LEADER_OR_FOLLOWER if this proxy was its leader and no longer is. A consumer that
+     * fetches from this proxy again anyway is served.
+     */
     private void redirectIfMoved(Slot slot, Topic.Partition partition) {
         PartitionReader reader = Objects.requireNonNull(slot.reader);
         if (reader.wasLeader()) {
-            // A leader that is not the owner needs the metadata store to start reading.
+            // Redirect to a leader that is not the owner only outside an outage: it needs the metadata store to read.
             if (components.streams().isOwnedByAnotherBroker(partition)
                     || (!components.ends().outages().mayBeShared()
                             && reader.startLeaderCheck(components.clock().nanos())
@@ -355,10 +356,10 @@ final class PendingFetch {
                 TimeUnit.NANOSECONDS);
     }
 
-    /** Returns the nanoseconds until the next check if offsets or records that exist are awaited, and otherwise 0. */
+    /** Returns the nanoseconds until the next check while existing offsets or records are still loading, or else 0. */
     private long waitForExisting(long now, boolean empty, boolean hasSpace) {
-        // After a long pause, the timeout starts again. A shorter wait would never send an unconfirmed partition's
-        // records.
+        // After the consumer has paused for long, WatermarkCheck restarts its timeout. The fetch must then wait for the
+        // whole timeout, or the records of an unconfirmed partition would never be sent.
         long holdNanos =
                 pauseNanos > WatermarkCheck.TIMEOUT_NANOS ? WatermarkCheck.TIMEOUT_NANOS : WatermarkCheck.HOLD_NANOS;
         long bytesBefore = 0;
@@ -437,7 +438,7 @@ final class PendingFetch {
         }
     }
 
-    /** Returns the limit for the records. Without free memory, it is what the buffers have already reserved. */
+    /** Reserves memory and returns the records' size limit. Without free memory, that is what the buffers reserved. */
     private int reserve(Reservation memory) {
         long available = 0;
         long reserved = 0;
@@ -459,7 +460,7 @@ final class PendingFetch {
             int free = Math.max(0, bytesMax - used);
             slot.records = Objects.requireNonNull(slot.reader)
                     .take(Math.min(slot.bytesMax, free), used == 0, slot.bytesMax <= free);
-            // A partition that gets only the remainder of a response keeps its rank.
+            // A partition that was cut short by the response's size limit keeps its place in the serving order.
             if (slot.records.sizeInBytes() > 0 && (used == 0 || slot.bytesMax <= free || slot.availableBytes() == 0)) {
                 order.onServed(slot.target, ranked.size());
             }

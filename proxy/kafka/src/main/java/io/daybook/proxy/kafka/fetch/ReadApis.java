@@ -12,14 +12,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The entry point of this package. */
+/** Registers the Kafka APIs that read and truncate partitions. */
 public final class ReadApis {
-    /** Fetch sessions may use this fraction of the size of the shared tails. */
+    /** The memory limit of all fetch sessions is that of the shared tails, divided by this number. */
     private static final int SESSION_MEMORY_DIVISOR = 8;
 
     private ReadApis() {}
 
-    /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}, and returns the action that stops their background work. */
+    /** Adds Fetch, ListOffsets and DeleteRecords to {@code apis}. The returned action stops their background work. */
     public static Runnable register(
             ApiRegistry apis,
             TopicCatalog catalog,

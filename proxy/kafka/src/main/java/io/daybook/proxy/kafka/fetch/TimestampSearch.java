@@ -23,7 +23,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 final class TimestampSearch {
     private static final int SCAN_BYTES = 256 << 10;
     private static final int SCAN_RECORDS = 4096;
-    // A truncation during a search must give a retriable error.
+    // Truncated records are reported as gaps, which checkComplete turns into a retriable error.
     private static final ReaderOptions DECODED = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED);
     private static final ReaderOptions STORED = DECODED.withStored(true);
 
@@ -53,8 +53,8 @@ final class TimestampSearch {
     }
 
     /**
-     * Finds the first record with the largest timestamp. The last batch has that timestamp in its header. If it belongs
-     * to a deleted or compacted record, the remaining ones are read, which fails at {@code deadline}.
+     * Finds the first record with the largest timestamp, which the header of the last batch stores. If the record with
+     * that timestamp was deleted or compacted away, the partition is scanned. The scan fails at {@code deadline}.
      */
     CompletableFuture<Found> largest(Deadline deadline) {
         return stream.describe().thenCompose(info -> {
@@ -121,9 +121,9 @@ final class TimestampSearch {
     }
 
     /**
-     * Returns the first record before offset {@code end} whose time is at least {@code timestamp}. If the search found
-     * none, the reader starts at the tail, where records with earlier times may have been appended since. They are
-     * skipped, as are those after a match that compaction has removed.
+     * Returns the first record before offset {@code end} whose time is at least {@code timestamp}. The reader can start
+     * at records with earlier times, which are skipped. That happens if compaction has removed the match, or if there
+     * was no match and such records have since been appended at the tail.
      */
     private CompletableFuture<Found> readFirst(SearchReader reader, long timestamp, int recordsMax) {
         if (reader.offset() >= end) {

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Confirms the high watermark of one reader's partition once for each fetch.
+ * Confirms, for each fetch of one partition, that the high watermark includes all records acknowledged before it.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -19,7 +19,7 @@ final class WatermarkCheck {
     /** How long an unconfirmed partition delays the records of the others. */
     static final long HOLD_NANOS = 250_000_000;
 
-    /** How long it delays its own records. */
+    /** How long an unconfirmed partition delays its own records. */
     static final long TIMEOUT_NANOS = 2_000_000_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(WatermarkCheck.class);
@@ -48,7 +48,7 @@ final class WatermarkCheck {
     /**
      * Reports that a fetch has arrived, for which the results of earlier queries are too old.
      *
-     * @param pauseNanos the time since the last fetch, in which no failed query was repeated
+     * @param pauseNanos the time since the last response; failed queries are not retried during that time
      */
     void onFetch(long pauseNanos) {
         fetches++;
@@ -95,7 +95,8 @@ final class WatermarkCheck {
                     if (fetch == fetches) {
                         confirmed = OptionalLong.of(end.offset());
                     }
-                    // If a late result ended the wait, a slow owner would delay every fetch and confirm none.
+                    // A slow result for an earlier fetch does not reset the wait. Otherwise a slow owner would delay
+                    // every fetch, and confirm none of them.
                     if (fetch == fetches || clock.nanos() - startedNanos < HOLD_NANOS) {
                         waitingSinceNanos = OptionalLong.empty();
                     }

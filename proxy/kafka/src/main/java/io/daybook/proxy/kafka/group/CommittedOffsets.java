@@ -15,7 +15,7 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /**
- * The durable offsets of one shard's groups, by partition. The coordinator can only look them up by group.
+ * Indexes the durable offsets of a {@link GroupShard} by partition. Kafka's coordinator finds them only by group.
  *
  * <p>Thread safety: thread-safe. The log's loop writes, and {@link OffsetCursors} reads.
  */

@@ -15,10 +15,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Withholds the response to ListGroups while some groups have no coordinator. Clients join the lists of all brokers, so
- * they could not notice that those groups are missing. The request waits briefly, because not every client retries.
- *
- * <p>Thread safety: thread-safe.
+ * Withholds the response to ListGroups while some groups have no coordinator. Clients merge the lists of all brokers,
+ * so they could not notice that those groups are missing. The request waits briefly before it fails, because not every
+ * client retries. Thread-safe.
  */
 record CompleteListingHandler(GroupLogs logs, CoordinatorElections elections, Brokers brokers, ApiHandler listing)
         implements ApiHandler {
@@ -37,7 +36,7 @@ record CompleteListingHandler(GroupLogs logs, CoordinatorElections elections, Br
                         : CompletableFuture.completedFuture(loading(request)));
     }
 
-    /** The coordinator leaves out a shard from which it has resigned in the meantime, and reports no error. */
+    /** Lists the groups. Fails if a counted shard was lost meanwhile, because the coordinator silently omits it. */
     private CompletableFuture<AbstractResponse> list(KafkaRequest request, Collection<GroupShard> counted) {
         return listing.handle(request)
                 .thenApply(response -> counted.stream().allMatch(GroupShard::isActive)

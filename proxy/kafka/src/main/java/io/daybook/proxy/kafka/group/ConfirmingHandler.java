@@ -28,16 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Withholds a response of the coordinator until the logs of its groups have confirmed their ownership. A proxy that was
- * replaced without noticing would otherwise report old offsets and assignments, or reject members whose heartbeats go to
- * its successor. Without a confirmation, the client gets a retriable error.
- *
- * <p>Thread safety: thread-safe.
+ * Withholds a response of the group coordinator until this proxy has confirmed that it still owns the groups' logs. A
+ * proxy that was replaced without noticing would otherwise report old offsets and assignments, or reject members whose
+ * heartbeats go to its successor. Without a confirmation, the client gets a retriable error. Thread-safe.
  */
 final class ConfirmingHandler implements ApiHandler {
     private static final Logger LOG = LoggerFactory.getLogger(ConfirmingHandler.class);
 
-    /** A commit with these results was either stored, which proves the ownership, or will be sent again. */
+    /** A commit with these results needs no confirmation: it was stored, which proves ownership, or will be retried. */
     private static final Set<Errors> SAFE_COMMIT_RESULTS =
             Set.of(Errors.NONE, Errors.NOT_COORDINATOR, Errors.COORDINATOR_NOT_AVAILABLE);
 

@@ -26,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this proxy the coordinator of the groups whose logs it owns. The coordinator starts with the Kafka port, and
- * reads the topics as soon as the namespace has a group, so that a takeover waits for neither.
+ * Makes this proxy the coordinator of the groups whose logs it owns. To keep takeovers fast, Kafka's coordinator is
+ * started together with the Kafka port, and the topics are loaded as soon as the namespace has a group.
  *
  * <p>Thread safety: thread-safe. Elections and resignations run on the executor.
  */
@@ -106,13 +106,14 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     }
 
     /**
-     * A restore can give a name back to an earlier topic. Until the restore has ended or an operator has confirmed the name,
-     * that topic is missing for a group with offsets in its successor, which would otherwise ignore and overwrite them.
+     * Hides a topic from a group whose offsets belong to a later topic of the same name, because the group would
+     * otherwise ignore and overwrite those offsets. This happens if a restore gives the name back to the earlier topic,
+     * and lasts until the restore has ended or an operator has confirmed the name.
      */
     CompletableFuture<NamedTopics> hideSuperseded(NamedTopics topics, String group, Stream<TopicPartition> partitions) {
         GroupShard shard = shards.get(GroupShard.indexOf(group));
         if (shard == null || !shard.isActive()) {
-            // The shard could finish loading before the coordinator gets the request.
+            // Fail now: the shard could finish loading before the coordinator gets the request, skipping this check.
             return CompletableFuture.completedFuture(topics.withError(
                     topics.found().stream().map(Topic::name).collect(Collectors.toSet()),
                     shard == null || shard.isLost() ? Errors.NOT_COORDINATOR : Errors.COORDINATOR_LOAD_IN_PROGRESS));
@@ -146,8 +147,8 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
             Objects.requireNonNull(shards.get(log.index())).markLost();
             coordinator.onResignation(log.index(), OptionalInt.empty());
             // The coordinator resigns asynchronously, and identifies a shard only by its index. The next election must
-            // wait, or records that result from the old state would be appended to the new log. A listing is queued
-            // behind the resignation; its filter matches no group.
+            // wait, or records that result from the old state would be appended to the new log. This listing, which
+            // matches no group, is queued behind the resignation and so signals its end.
             return coordinator
                     .listGroups(null, new ListGroupsRequestData().setStatesFilter(List.of("none")))
                     .thenRunAsync(() -> shards.remove(log.index()), executor);

@@ -28,7 +28,7 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.jspecify.annotations.Nullable;
 
-/** The groups and offsets in the folded records of the group streams, before their topics are looked up. */
+/** The groups and offsets in the current state of the group logs, decoded but with their topics not yet looked up. */
 final class DecodedGroups {
     private static final String CLASSIC = "classic";
     private static final String CONSUMER = "consumer";
@@ -118,9 +118,9 @@ final class DecodedGroups {
     }
 
     /**
-     * Returns the changes that delete the offsets of partitions which their topic lacks, and lower those beyond a tail.
+     * Returns the records that delete the offsets of nonexistent partitions, and that cap the other offsets at a tail.
      *
-     * @param tails the tails of some streams
+     * @param tails the tail of each stream whose offsets must be capped
      */
     List<GroupRecord> corrections(Map<StreamId, TopicInfo> topics, Map<StreamId, Long> tails) {
         List<GroupRecord> changes = new ArrayList<>();

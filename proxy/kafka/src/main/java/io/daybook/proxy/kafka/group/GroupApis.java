@@ -16,11 +16,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 
-/**
- * The APIs for consumer groups, and the coordinator that serves them.
- *
- * <p>Thread safety: thread-safe.
- */
+/** Registers the APIs for consumer groups, and runs the coordinator that serves them. Thread-safe. */
 public final class GroupApis implements AutoCloseable {
     private final CoordinatorElections elections;
     private final GroupLogs logs;

@@ -20,7 +20,8 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorRecordSerde;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of one {@link GroupLog}, from the election of this proxy as their coordinator until its resignation.
+ * The consumer groups that one {@link GroupLog} stores, from the election of this proxy as their coordinator until its
+ * resignation. To Kafka's coordinator, a shard is one partition of {@code __consumer_offsets}.
  *
  * <p>The coordinator needs the offset of a record before the record is durable. The shard therefore numbers the records
  * itself, starting with the loaded state. These offsets are never stored, and are not those of the stream.
@@ -110,8 +111,8 @@ final class GroupShard {
     }
 
     /**
-     * Starts an atomic append, and returns the offset after it. If the append fails, the log is lost, and the
-     * resignation fails the requests that wait for it.
+     * Starts an atomic append, and returns the offset after it. If the append fails, this proxy loses the log, and the
+     * coordinator's resignation fails the requests that wait for the append.
      *
      * @throws RecordTooLargeException if the records exceed the limit of one append
      */

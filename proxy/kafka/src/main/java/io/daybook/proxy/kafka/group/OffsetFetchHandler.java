@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves OffsetFetch. Offsets are looked up with the current id of their topic. The coordinator can still hold offsets
- * of a deleted topic, if their shard was not loaded at the time of the deletion.
+ * Serves OffsetFetch. Offsets are looked up by the current id of their topic, because the coordinator can still hold
+ * offsets of a deleted topic with the same name, if their shard was not loaded at the time of the deletion.
  */
 final class OffsetFetchHandler {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetFetchHandler.class);
@@ -86,7 +86,7 @@ final class OffsetFetchHandler {
                         errorOfMissing(topics).thenCompose(missing -> fetchFound(request, group, topics, missing)));
     }
 
-    /** During a restore, a missing topic may return with its offsets, so the consumer must ask again instead of resetting its position. */
+    /** Fails missing topics retriably during a restore. They may return, so consumers must not reset their position. */
     private CompletableFuture<Errors> errorOfMissing(NamedTopics topics) {
         return topics.any(Errors.UNKNOWN_TOPIC_OR_PARTITION)
                 ? restore.error(Errors.UNSTABLE_OFFSET_COMMIT, Errors.UNSTABLE_OFFSET_COMMIT)
@@ -95,7 +95,7 @@ final class OffsetFetchHandler {
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetchFound(
             CoordinatorRequest request, OffsetFetchRequestGroup group, NamedTopics topics, Errors missing) {
-        // To report no offset instead would make consumers start over.
+        // Fail the whole group. Reporting that there are no offsets would make consumers reset their position.
         if (topics.coordinatorError() != Errors.NONE) {
             return fail(request, group, topics.coordinatorError());
         }

@@ -26,11 +26,7 @@ import org.apache.kafka.server.util.PartitionMetadataClient;
 import org.apache.kafka.server.util.timer.SystemTimer;
 import org.apache.kafka.server.util.timer.SystemTimerReaper;
 
-/**
- * Kafka's group coordinator with its threads, its settings and its image of the topics.
- *
- * <p>Thread safety: thread-safe.
- */
+/** Runs Kafka's own group coordinator, with its threads, its settings and its image of the topics. Thread-safe. */
 final class RunningCoordinator implements AutoCloseable {
     private static final int THREADS_MAX = 4;
 
@@ -38,7 +34,8 @@ final class RunningCoordinator implements AutoCloseable {
     private final GroupCoordinator service;
     private final TopicImages topics;
 
-    // After the deletion of a topic, the coordinator waits for its writes. That must not delay the loading of shards.
+    // A separate thread, because reporting a deleted topic blocks until the coordinator's writes are done. That must
+    // not delay the loading of shards.
     private final CoordinatorThread topicThread = new CoordinatorThread("db-kafka-topics");
 
     /**
@@ -78,7 +75,7 @@ final class RunningCoordinator implements AutoCloseable {
                 GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, 0,
                 // The stream's writer already combines appends into batches.
                 GroupCoordinatorConfig.GROUP_COORDINATOR_APPEND_LINGER_MS_CONFIG, 0,
-                // With either default, a member that joins may get its partitions only with its second heartbeat.
+                // With Kafka's default for either config, a new member may get partitions only at its second heartbeat.
                 GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNOR_OFFLOAD_ENABLE_CONFIG, false,
                 GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0,
                 GroupCoordinatorConfig.GROUP_COORDINATOR_NUM_THREADS_CONFIG,

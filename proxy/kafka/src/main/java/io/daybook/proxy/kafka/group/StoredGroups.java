@@ -70,10 +70,10 @@ public final class StoredGroups implements GroupSource {
     }
 
     /**
-     * Corrects the offsets with which consumers would skip new records after a metadata restore. Those of lost partitions are
-     * deleted, because they would apply to partitions that are added later.
+     * Corrects the committed offsets that would make consumers skip new records after a metadata restore. The offsets
+     * of lost partitions are deleted, because they would apply to partitions that are added later.
      *
-     * @param shortened for the streams that have lost records, the offset to which higher ones are lowered
+     * @param shortened for each stream that has lost records, the offset to which higher committed offsets are lowered
      * @return a future with the number of changed offsets
      */
     public CompletableFuture<Integer> correctOffsetsAfterRestore(Map<StreamId, Long> shortened) {

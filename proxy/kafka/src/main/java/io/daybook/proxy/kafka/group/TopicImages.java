@@ -209,14 +209,17 @@ final class TopicImages {
                         .toList());
     }
 
-    /** During a restore, a topic may get its name back. An empty delta then makes the coordinator keep its offsets. */
+    /**
+     * Removes topics from the image. During a restore, a topic may get its name back, so the coordinator is given an
+     * empty delta, which makes it keep the topic's offsets.
+     */
     private void remove(List<Uuid> ids, boolean restoring) {
         MetadataDelta delta = newDelta();
         ids.forEach(id -> delta.replay(new RemoveTopicRecord().setTopicId(id)));
         publish(delta, restoring ? newDelta() : delta);
     }
 
-    /** Skips a topic whose name or id belongs to another topic of the image, until a later listing has removed that. */
+    /** Adds topics and partitions. A topic whose name or id is taken is skipped until the other topic is removed. */
     private void add(List<Topic> topics) {
         MetadataDelta delta = newDelta();
         Set<Uuid> seen = new HashSet<>();
@@ -244,8 +247,8 @@ final class TopicImages {
         if (delta.topicsDelta() == null && image.offset() >= 0) {
             return;
         }
-        // A group stores the version at which its patterns were resolved, and the next coordinator compares that with
-        // its own. Versions therefore follow the wall clock. Clock skew only delays the resolution of a pattern.
+        // A group stores the image version at which its patterns were resolved, and the next coordinator compares it
+        // with its own version. Versions therefore follow the wall clock. Skew only delays a pattern's resolution.
         long now = Time.SYSTEM.milliseconds();
         MetadataImage next = delta.apply(new MetadataProvenance(Math.max(image.offset() + 1, now), 0, now, true));
         coordinator.accept(reported, next);

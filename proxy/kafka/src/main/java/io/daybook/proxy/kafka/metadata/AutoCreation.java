@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Creates the missing topics that Metadata requests name. Thread-safe. */
 final class AutoCreation {
-    /** Tools that read Kafka's internal topics would take an empty topic for a cluster without groups. */
+    /** Never created, because a tool that reads an empty internal topic would conclude that there are no groups. */
     private static final Set<String> INTERNAL_TOPICS =
             Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 

@@ -38,10 +38,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Caches the topics. The absence of a topic is not cached, so a topic that was created through another proxy is found
- * immediately. If the namespace reports all changes, a topic is read again only after a change of its name,
- * configuration or partition count. Any other change rereads only its partition. Otherwise topics expire.
- * While the metadata store is disconnected, the last known state is returned immediately.
+ * Caches the topics of the namespace. The absence of a topic is not cached, so a topic that was created through another
+ * proxy is found immediately. If the namespace reports all changes, a topic is read again only after a change of its
+ * name, configuration or partition count, and any other change rereads only the affected partition. Without such
+ * reports, cached topics expire. While the metadata store is disconnected, the last known state is returned
+ * immediately.
  *
  * <p>Thread safety: thread-safe, except that events and background reads are confined to the loop.
  */
@@ -75,7 +76,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     private final List<Consumer<Topic.Partition>> partitionCallbacks = new CopyOnWriteArrayList<>();
     private final Map<StreamId, Place> partitions = new ConcurrentHashMap<>();
 
-    /** For each read in flight, the streams that have changed since it began. It may turn out that they belong to its topic. */
+    /** For each topic read in flight, the streams that have changed since it began. They may be its partitions. */
     private final Map<Object, Set<StreamId>> changedDuringReads = new ConcurrentHashMap<>();
 
     private final TopicReadPacer pacer;
@@ -143,7 +144,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         return get(cached, maxAge);
     }
 
-    /** A caller that gets an outdated value is notified by {@link #onUnknownChanges} after the reconnection. */
+    /** Returns the last known value while disconnected. {@link #onUnknownChanges} notifies callers afterwards. */
     private <T> CompletableFuture<T> get(RefreshingValue<T> cached, Duration maxAge) {
         T last = connected ? null : cached.peek();
         return last != null ? CompletableFuture.completedFuture(last) : cached.get(effective(maxAge), changes.get());
@@ -157,7 +158,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         }
     }
 
-    /** The store is slow while all processes reconnect. That must not stall the clients that were served without it. */
+    /** Shortens the wait for reads, so that a store that is slow while all processes reconnect stalls no client. */
     private void onOutage() {
         topics.asMap().values().forEach(RefreshingValue::onOutage);
     }
@@ -178,7 +179,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 .thenCompose(topic -> endOfRead(name).thenApply(ended -> topic));
     }
 
-    /** A caller gets the last known state if a read is slow. Background reads would then pile up. */
+    /** Waits for a topic's read in flight. A slow read outlasts its lookup, so background reads would pile up. */
     private Promise<Void> endOfRead(String name) {
         RefreshingValue<Topic> cached = topics.policy().getIfPresentQuietly(name);
         if (cached == null) {
@@ -205,7 +206,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
         return Optional.ofNullable(partitions.get(id)).map(Place::topic);
     }
 
-    /** Returns the topic to which a stream can belong. A further partition has that name, a slash and its index. */
+    /** Returns the topic to which a stream may belong. Partition 0 is named {@code topic}, others {@code topic/N}. */
     static Optional<String> topicOf(String stream) {
         return Optional.of(stream.split("/", 2)[0]).filter(Topics::isValidName);
     }
@@ -293,7 +294,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     }
 
     private CompletableFuture<Topic> find(Uuid id, StreamId stream) {
-        // The value is used once, for its timeout.
+        // This RefreshingValue is not cached. It only adds its timeout to the read.
         return new RefreshingValue<>(() -> store.find(stream).thenApply(TopicInfo::name), loop)
                 .get(MAX_AGE, 0)
                 .thenCompose(name -> {
@@ -323,8 +324,8 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     }
 
     /**
-     * Corrects an outdated list of names without the cost of a listing. During an outage, a consumer with a pattern would
-     * otherwise give up the newer topics. Must be called on the loop.
+     * Adds and removes names in an outdated list without the cost of a listing. During an outage, a consumer that
+     * subscribes to a pattern would otherwise lose the topics that are newer than the list. Must be called on the loop.
      */
     void amendNames(Map<String, Boolean> exists) {
         if (exists.isEmpty() || hasCurrentNames()) {
@@ -355,7 +356,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             return list(READ_PARALLELISM, name -> topic(name, LIST_MAX_AGE))
                     .whenComplete((all, failure) -> listedOnce = failure == null);
         }
-        // After a missed rename, the last known states have one id under two names.
+        // After a missed rename, the cache has one topic id under two names. In that case, reread the outdated topics.
         return list(TopicReadPacer.PARALLELISM, this::lastKnownOrRead)
                 .thenCompose(all -> all.stream().map(Topic::id).distinct().count() == all.size()
                         ? loop.completed(all)
@@ -373,7 +374,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
                 .thenApply(found -> found.stream().filter(Objects::nonNull).toList());
     }
 
-    /** Leaves an outdated topic to the {@link TopicPrefetcher}, unless that could miss it. */
+    /** Returns even an outdated topic if the {@link TopicPrefetcher} is sure to refresh it, and otherwise reads it. */
     private CompletableFuture<Topic> lastKnownOrRead(String name) {
         Topic last = reportsAllChanges() && partitions.size() < TOPICS_MAX ? peek(name) : null;
         return last != null ? CompletableFuture.completedFuture(last) : topicInBackground(name, LIST_MAX_AGE);
@@ -401,7 +402,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     }
 
     private CompletableFuture<Boolean> checkRestore(Supplier<CompletableFuture<Boolean>> check) {
-        // The later requests of a connection, such as heartbeats, wait behind the one that needs this check.
+        // Fail fast, because the connection's later requests, such as heartbeats, wait behind this one.
         return connected
                 ? Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "checking for a restore", check.get())
                 : CompletableFuture.failedFuture(
@@ -430,7 +431,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
     @Override
     public void onUnknownChanges() {
         if (reportsAllChanges()) {
-            // The watches have resumed.
+            // The watches have resumed after an outage, so the store may be slow while all processes reconnect.
             onOutage();
         }
         onNamesChanged();
@@ -458,7 +459,7 @@ final class CachingTopicCatalog implements TopicCatalog, MetadataCache.Listener 
             return;
         }
         Topic known = cached.peek();
-        // Every stream is a topic of one partition, so such a topic waits for a client or the TopicPrefetcher.
+        // Every plain stream is a one-partition topic, so leave rereading those to a client or the TopicPrefetcher.
         if (place.index() == 0 && (known == null || known.partitions().size() == 1)) {
             cached.invalidate();
             return;
