@@ -84,7 +84,7 @@ public interface ProcessRegistry {
      *
      * @param responseTimeout how long they must wait for a response; each recent eviction doubles it
      * @param responsive starts a check of this process, for which each response and each return waits
-     * @param onReturn runs on the main loop after each return
+     * @param onReturn runs on the main loop when this process finds that it was evicted, before it registers again
      */
     void allowEviction(Duration responseTimeout, Supplier<CompletableFuture<Void>> responsive, Runnable onReturn);
 

@@ -376,7 +376,7 @@ record NamedStream(
     }
 
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
-        CompletableFuture<StreamReader> opened = needsNamespace(start)
+        CompletableFuture<StreamReader> opened = needsOffsetLookup(start)
                 ? offsetOf(start, options.skipped().contains(Gap.Reason.TRUNCATED))
                         .thenCompose(offset -> openResolved(StartPosition.offset(offset), options))
                 : openResolved(start, options);
@@ -388,7 +388,7 @@ record NamedStream(
      * of the stream instead; a cursor, for example, may have moved beyond the snapshot's tail.
      */
     CompletableFuture<StreamReader> openReader(Snapshot snapshot, StartPosition start, ReaderOptions options) {
-        return needsNamespace(start)
+        return needsOffsetLookup(start)
                 ? openReader(start, options)
                 : lifecycle.callOn(
                         streamLoop(),
@@ -397,7 +397,7 @@ record NamedStream(
     }
 
     /** Returns whether {@link #offsetOf} must resolve the position, because the stream's readers cannot. */
-    private static boolean needsNamespace(StartPosition start) {
+    private static boolean needsOffsetLookup(StartPosition start) {
         return start.kind() == StartPosition.Kind.CURSOR || start.kind() == StartPosition.Kind.EXACT_TXID;
     }
 

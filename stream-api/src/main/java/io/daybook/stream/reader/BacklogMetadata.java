@@ -94,7 +94,7 @@ final class BacklogMetadata {
         if (!isInUse()) {
             return fresh;
         }
-        return Async.withTimeout(loop, CachedStream.SECOND_WAY_DELAY, "opening a ledger", fresh)
+        return Async.withTimeout(loop, CachedStream.HEDGE_DELAY, "opening a ledger", fresh)
                 .exceptionallyCompose(failure -> {
                     LedgerMetadata known = known(ledger);
                     if (known == null || Futures.cause(failure) instanceof LedgerException.NoSuchLedger) {

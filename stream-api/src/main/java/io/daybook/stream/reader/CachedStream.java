@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 final class CachedStream {
     private static final Logger LOG = LoggerFactory.getLogger(CachedStream.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    static final Duration SECOND_WAY_DELAY = Duration.ofMillis(200);
+    static final Duration HEDGE_DELAY = Duration.ofMillis(200);
 
     private final StreamId id;
     private final StreamMetadataStore store;
@@ -147,7 +147,7 @@ final class CachedStream {
         if (!backlog().hasConsumers() && (!backlog().isInUse() || listeners.isEmpty())) {
             return confirmed;
         }
-        Duration wait = storeSlow && reads.isRunning() ? Duration.ZERO : SECOND_WAY_DELAY;
+        Duration wait = storeSlow && reads.isRunning() ? Duration.ZERO : HEDGE_DELAY;
         return Async.withTimeout(loop, wait, "querying the tail", confirmed).exceptionallyCompose(failure -> {
             Throwable cause = Futures.cause(failure);
             StreamMetadata known = metadata;
@@ -229,7 +229,7 @@ final class CachedStream {
 
     private Promise<@Nullable Tail> confirm(StreamMetadata stream) {
         AtomicBoolean slow = new AtomicBoolean();
-        Loop.Timer timer = loop.schedule(SECOND_WAY_DELAY.toNanos(), () -> {
+        Loop.Timer timer = loop.schedule(HEDGE_DELAY.toNanos(), () -> {
             slow.set(true);
             slowConfirmations++;
         });
@@ -279,7 +279,7 @@ final class CachedStream {
             if (result.isDone()) {
                 return;
             }
-            Loop.Timer timer = loop.schedule(SECOND_WAY_DELAY.toNanos(), () -> {
+            Loop.Timer timer = loop.schedule(HEDGE_DELAY.toNanos(), () -> {
                 storeSlow |= askedStore && reads.isRunning();
                 askStore();
                 askBookies();
@@ -297,7 +297,7 @@ final class CachedStream {
             if (slowConfirmations > 0 || fresh.equals(unconfirmed)) {
                 return TailQuery.runFrom(fresh, ledgers, handle, client, loop, TIMEOUT);
             }
-            return Async.withTimeout(loop, SECOND_WAY_DELAY, "asking the bookies", confirm(fresh))
+            return Async.withTimeout(loop, HEDGE_DELAY, "asking the bookies", confirm(fresh))
                     .recover(TimeoutException.class, slow -> null)
                     .thenCompose(tail -> tail != null
                             ? loop.completed(tail)

@@ -567,7 +567,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             // Also retry with the known metadata: the bookies or the archive may return before the metadata store.
             awaitsBookies = true;
             int attempt = openAttempts;
-            loop.schedule(backoffNanos + CachedStream.SECOND_WAY_DELAY.toNanos(), () -> {
+            loop.schedule(backoffNanos + CachedStream.HEDGE_DELAY.toNanos(), () -> {
                 if (attempt == openAttempts) {
                     awaitsBookies = false;
                     advance();

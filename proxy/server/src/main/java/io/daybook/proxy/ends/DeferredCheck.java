@@ -37,7 +37,7 @@ public final class DeferredCheck {
     }
 
     /** Returns whether to defer a fetch's check: the proxy is busy, and the fetch may wait longer than the delay. */
-    public boolean suits(int bytesMin, Duration waitMax) {
+    public boolean shouldDefer(int bytesMin, Duration waitMax) {
         return fetches.get() >= FETCHES_MIN && bytesMin > 0 && waitMax.compareTo(DELAY) > 0;
     }
 

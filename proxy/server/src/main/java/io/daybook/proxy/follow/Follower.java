@@ -68,7 +68,7 @@ final class Follower implements StreamReader {
     private final EvictedOffsets evicted = new EvictedOffsets();
     private boolean hasArchiveTurn;
     // Whether the private reader has returned records since it was opened, or since it got an archive turn.
-    private boolean productive;
+    private boolean hasReturnedRecords;
 
     private TailShard.@Nullable FollowedStream joined;
     private Runnable stopPrefetching = () -> {};
@@ -363,7 +363,7 @@ final class Follower implements StreamReader {
 
     private void onOpened(Read read, @Nullable StreamReader opened, @Nullable Throwable failure) {
         privateReader = opened;
-        productive = false;
+        hasReturnedRecords = false;
         openedNanos = loop.clock().nanos();
         if (opened == null) {
             readerMemory.release();
@@ -397,8 +397,8 @@ final class Follower implements StreamReader {
             long end = reader.offset();
             if (empty) {
                 yieldIfEvicted();
-            } else if (!productive) {
-                productive = true;
+            } else if (!hasReturnedRecords) {
+                hasReturnedRecords = true;
                 if (hasArchiveTurn) {
                     // Restart the time slice. If the download used it up, each turn would deliver only part of a block.
                     openedNanos = loop.clock().nanos();
@@ -423,7 +423,7 @@ final class Follower implements StreamReader {
         }
         if (evicted.contains(offset)) {
             hasArchiveTurn = archiveTurn.tryResize(1);
-            productive = false;
+            hasReturnedRecords = false;
             if (!hasArchiveTurn) {
                 closeReader();
             }

@@ -58,11 +58,11 @@ public final class GroupLogs implements AutoCloseable {
          *
          * @return a future that completes when the listener can serve groups. Until then, this proxy acquires no stream.
          * @return a future that completes when the listener can serve groups. Until then, no stream is acquired.
-        default CompletableFuture<Void> prepare() {
-            return CompletableFuture.completedFuture(null);
-        }
-
-        /** Reports that this proxy has become the owner of a stream. The listener must load {@code log}. */
+         * default CompletableFuture<Void> prepare() {
+         * return CompletableFuture.completedFuture(null);
+         * }
+         *
+         * /** Reports that this proxy has become the owner of a stream. The listener must load {@code log}. */
         void onAcquired(GroupLog log);
 
         /** Reports that this proxy no longer owns the stream of {@code log}, which {@link #onAcquired} received. */

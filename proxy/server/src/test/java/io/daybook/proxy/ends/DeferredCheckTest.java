@@ -42,10 +42,10 @@ class DeferredCheckTest {
     @Test
     void defersOnlyLongPollsAtABusyProxy() {
         Duration poll = Duration.ofMillis(500);
-        assertThat(deferred.suits(1, poll)).isFalse();
+        assertThat(deferred.shouldDefer(1, poll)).isFalse();
         deferred.addFetches(DeferredCheck.FETCHES_MIN);
-        assertThat(deferred.suits(1, poll)).isTrue();
-        assertThat(deferred.suits(0, poll)).isFalse();
-        assertThat(deferred.suits(1, Duration.ofMillis(1))).isFalse();
+        assertThat(deferred.shouldDefer(1, poll)).isTrue();
+        assertThat(deferred.shouldDefer(0, poll)).isFalse();
+        assertThat(deferred.shouldDefer(1, Duration.ofMillis(1))).isFalse();
     }
 }

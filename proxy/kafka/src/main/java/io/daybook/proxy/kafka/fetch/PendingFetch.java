@@ -136,7 +136,7 @@ final class PendingFetch {
     private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
     private final CompletableFuture<Boolean> ownersConfirmed;
     // Whether the check behind ownersConfirmed is delayed, to share it with other fetches while nothing can be sent.
-    private boolean checkDeferred;
+    private boolean ownerCheckDeferred;
     private @Nullable ScheduledFuture<?> timer;
     private long timerNanos;
 
@@ -159,9 +159,9 @@ final class PendingFetch {
         this.executor = request.connection().executor();
         this.clock = components.clock();
         DeferredCheck deferred = components.ends().deferredCheck();
-        this.checkDeferred = deferred.suits(message.minBytes(), Duration.ofMillis(message.maxWaitMs()));
+        this.ownerCheckDeferred = deferred.shouldDefer(message.minBytes(), Duration.ofMillis(message.maxWaitMs()));
         this.ownersConfirmed =
-                checkDeferred ? deferred.next() : components.ends().confirmOwners();
+                ownerCheckDeferred ? deferred.next() : components.ends().confirmOwners();
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
@@ -309,8 +309,8 @@ final class PendingFetch {
 
     private void check() {
         if (!ownersConfirmed.isDone()) {
-            if (checkDeferred && !ranked.stream().allMatch(Slot::isCaughtUp)) {
-                checkDeferred = false;
+            if (ownerCheckDeferred && !ranked.stream().allMatch(Slot::isCaughtUp)) {
+                ownerCheckDeferred = false;
                 components.ends().deferredCheck().expedite();
             }
             return;
