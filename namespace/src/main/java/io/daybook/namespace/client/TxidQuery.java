@@ -25,7 +25,7 @@ import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Finds the first and the last txid of a stream, and checks exact txid positions against them. */
+/** Finds a stream's first and last transaction id (txid), and checks that a reader can start at a given txid. */
 final class TxidQuery {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(5), Duration.ofMillis(500));
@@ -49,15 +49,15 @@ final class TxidQuery {
     }
 
     /**
-     * Fails with OffsetBeyondTail if a future record could have a smaller txid than {@code txid}. Unless
-     * {@code allowsTruncated}, fails with OffsetTruncated if a truncated record may have had that txid or a larger one.
+     * Fails with OffsetBeyondTail if {@code txid} exceeds the last txid plus 1. Fails with OffsetTruncated if the
+     * stream was truncated and {@code txid} is below its oldest remaining txid, unless {@code allowsTruncated}.
      */
     Promise<Void> requireExact(long txid, boolean allowsTruncated) {
         return ends(tail -> firstOrBound(tail, txid)).thenAccept(ends -> {
             StreamMetadata metadata = ends.tail().metadata();
             long last = ends.txids().last().orElse(0);
             if (txid - 1 > last) {
-                // Fail with Unavailable instead if a restore may still add the txid, or find the name contested.
+                // A restored stream may still lack records, or have a contested name. Then this throws Unavailable.
                 StreamAccess.check(metadata, Operation.USE_BY_NAME);
                 throw new StreamException.OffsetBeyondTail(
                         ends.tail().offset(),

@@ -94,7 +94,7 @@ public final class StreamNodes implements StreamMetadataStore {
         this.segmentsMax = segmentsMax;
     }
 
-    /** Returns a copy of this store with an {@link #archive}, which runs on {@code loop}. The caller closes it. */
+    /** Returns a copy of this store with an {@link #archive} on {@code loop}. The caller closes that archive. */
     @Internal
     public StreamNodes withArchive(ArchiveConfig config, Metrics metrics, Loop loop) {
         return new StreamNodes(

@@ -48,7 +48,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     private final JanitorContext context;
     private final Duration interval;
     private final Loop loop;
-    private final Set<StreamId> retriedEarly = new LinkedHashSet<>();
+    private final Set<StreamId> backoffWaived = new LinkedHashSet<>();
     private final Map<StreamId, Long> uncompactedBytes = new LinkedHashMap<>();
     private final Map<StreamId, Long> dueSinceNanos = new LinkedHashMap<>();
     private final Counter completedPasses;
@@ -82,7 +82,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
     /** Ends the backoff of the streams whose last pass has failed, and returns these streams. */
     List<StreamId> endBackoffs() {
         List<StreamId> failing = context.problems().failing(Duty.DUTY_COMPACTION);
-        retriedEarly.addAll(failing);
+        backoffWaived.addAll(failing);
         return failing;
     }
 
@@ -128,7 +128,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
             context.problems().onWaiting(Duty.DUTY_COMPACTION, id, stream.name(), 0, overdueAfter(stream));
         }
         Mutation change = dueChange(plan, passDue);
-        // Poll in these cases, because no event reports the movement of a cursor, or the end of a restore or a backoff.
+        // Poll, because no event reports the end of a backoff (passDue) or of a restore (change), or a cursor move.
         boolean polls = passDue
                 || change != null
                 || (stream.config().retention().unread() && plan.limit() < stream.endOfEnded());
@@ -164,7 +164,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         StreamMetadata stream = plan.stream();
         CompactionRecord state = stream.stored().getCompaction();
         boolean backsOff = state.getFailures() > 0
-                && !retriedEarly.contains(stream.id())
+                && !backoffWaived.contains(stream.id())
                 && Math.abs(context.clock().latestMillis() - state.getFailedMs())
                         < interval.toMillis() << Math.min(BACKOFF_DOUBLINGS_MAX, state.getFailures() - 1);
         return rewrites.holdsSlot(stream) || (!backsOff && Rewrites.canStart(stream, MergePlan.SEGMENTS_MAX));
@@ -175,7 +175,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
             dueSinceNanos.putIfAbsent(stream, loop.clock().nanos());
         } else {
             dueSinceNanos.remove(stream);
-            retriedEarly.remove(stream);
+            backoffWaived.remove(stream);
             context.problems().onCaughtUp(Duty.DUTY_COMPACTION, stream);
         }
         oldestDueNanos = dueSinceNanos.values().stream().findFirst().orElse(null);
@@ -194,7 +194,7 @@ final class KeyCompactor implements RewriteJob<CompactionPlan> {
         if (!plan.isPassDue() || !mayStart(plan)) {
             return loop.completed(null);
         }
-        retriedEarly.remove(stream.id());
+        backoffWaived.remove(stream.id());
         return new CompactionPass(context, rewrites, handle, plan, memoryBytes)
                 .run()
                 .thenAccept(completed -> {

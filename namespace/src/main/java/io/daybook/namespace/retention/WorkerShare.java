@@ -20,9 +20,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Tracks which streams are assigned to one worker for each job. Streams are grouped into buckets by id, and the workers
- * that support a job's feature divide the buckets among them. Calls {@code visit} for each stream of a newly assigned
- * bucket, and for all assigned streams if changes may have been missed. Otherwise it sends no requests.
+ * Tracks which streams one background worker handles for each feature, such as compaction. Streams are grouped into
+ * buckets by id, which the workers that support a feature divide among them. Calls {@code visit} for the streams of a
+ * newly assigned bucket, or for all assigned streams if change events may have been missed.
  *
  * <p>Thread safety: confined to the worker's loop.
  */
@@ -34,12 +34,12 @@ final class WorkerShare {
     private final Loop loop;
     private final PeriodicTask sweeps;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
-    // For each bucket, the features for which its streams have already been visited.
+    // The features already visited, per bucket. A reset replaces the map, so a running sweep cannot undo the reset.
     private Map<String, List<StreamFeature>> swept = new TreeMap<>();
-    private BooleanSupplier followsChanges = () -> false;
+    private BooleanSupplier receivesAllEvents = () -> false;
     // The ids of the workers that support each feature. Features that the namespace does not permit are absent.
     private Map<StreamFeature, List<String>> workers = Map.of();
-    private boolean outdated = true;
+    private boolean needsSweep = true;
 
     WorkerShare(
             JanitorContext context,
@@ -60,7 +60,7 @@ final class WorkerShare {
     }
 
     void start(NamespaceEvents events) {
-        followsChanges = events::isComplete;
+        receivesAllEvents = events::isComplete;
         watches.add(context.store().watch(context.layout().workers(), this::refresh, loop));
         watches.add(context.store().watch(context.layout().config(), this::refresh, loop));
         sweeps.start(Duration.ZERO);
@@ -89,17 +89,17 @@ final class WorkerShare {
     }
 
     private void refresh() {
-        outdated = true;
+        needsSweep = true;
         sweeps.trigger();
     }
 
     private Promise<Void> sweep() {
-        if (!followsChanges.getAsBoolean()) {
+        if (!receivesAllEvents.getAsBoolean()) {
             swept.clear();
-        } else if (!outdated) {
+        } else if (!needsSweep) {
             return loop.completed(null);
         }
-        outdated = false;
+        needsSweep = false;
         NamespaceFeatures stored = context.features();
         Map<StreamFeature, List<String>> current = new EnumMap<>(StreamFeature.class);
         // Sync first. A stale listing could include a dead worker, whose streams would be idle until the next change.
@@ -122,8 +122,8 @@ final class WorkerShare {
                             : context.store().childrenOrEmpty(context.layout().streams(), loop);
                 })
                 .thenCompose(buckets ->
-                        Async.forEachWhile(loop, buckets, 1, () -> !outdated && !sweeps.isClosed(), this::sweep))
-                .whenComplete((done, failure) -> outdated |= failure != null);
+                        Async.forEachWhile(loop, buckets, 1, () -> !needsSweep && !sweeps.isClosed(), this::sweep))
+                .whenComplete((done, failure) -> needsSweep |= failure != null);
     }
 
     private Promise<Void> sweep(String bucket) {

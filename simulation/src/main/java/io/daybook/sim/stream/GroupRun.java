@@ -28,9 +28,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of the group scenario. The owners of two group streams append commits and write frequent snapshots, while
- * proxies are killed, paused, evicted, drained and stopped, and ledger writers fail. {@link GroupHistory} checks each
- * state that a new owner loads, and each state that a process without ownership reads.
+ * One run of the consumer group scenario. The owners of two group streams (like Kafka's {@code __consumer_offsets})
+ * append commits and snapshots, while proxies are killed, paused, evicted, drained and stopped, and writers fail.
+ * {@link GroupHistory} checks each state that a new owner loads or that another process reads.
  */
 final class GroupRun {
     private static final int STEPS = 12;
@@ -67,7 +67,7 @@ final class GroupRun {
         sim.runUntil(() -> proxies.size() == PROXIES.size(), SETTLE_TIMEOUT);
         enableRandomFaults();
         for (int step = 0; step < STEPS; step++) {
-            // Several proxies may create the same stream concurrently.
+            // A coordinator lookup creates the stream if it is missing, so several proxies may race to create it.
             proxies.values().forEach(proxy -> proxy.logs.coordinator(random.below(STREAMS)));
             sim.runFor(Duration.ofNanos(random.magnitude(10_000_000, 4_000_000_000L)));
             for (int burst = random.below(6); burst >= 0; burst--) {

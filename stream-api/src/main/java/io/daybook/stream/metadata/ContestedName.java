@@ -6,9 +6,9 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 
 /**
- * Reads and changes the mark of a restored stream whose name had passed to another stream after the backup. The clients
- * of that name would append to the wrong stream, and would skip records of the right one. A marked stream therefore
- * rejects new writers and readers until it is renamed, or garbage collection is resumed.
+ * Marks a restored stream whose name was reused by another stream after the backup. Clients of that other stream would
+ * now append to, or read from, the wrong one. A marked stream therefore rejects new writers and readers until an
+ * operator renames it, confirms its name, or ends the restore with {@code daybook cluster resume-gc}.
  *
  * @hidden
  */
@@ -57,9 +57,9 @@ public final class ContestedName {
     }
 
     /**
-     * Returns whether a position may be meant for another stream of the same name, which is true unless it is a token.
-     * Even a reader at the head could save an offset, and later skip the records before that offset in the other
-     * stream.
+     * Returns whether a reader may start at this position only if the name is not contested. A position token is
+     * exempt, because it contains the stream's id. The head is not: the reader could save an offset from this stream,
+     * resume at it in the other stream of the same name, and so skip records.
      */
     public static boolean needsConfirmation(StartPosition start) {
         return start.token() == null;

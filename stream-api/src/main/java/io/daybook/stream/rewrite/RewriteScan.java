@@ -50,8 +50,8 @@ public final class RewriteScan {
     }
 
     /**
-     * Passes the data batches of a segment to {@code step} while {@code wanted} is true. Fails unless the batches cover
-     * the segment's offsets exactly.
+     * Passes a segment's data batches, which follow the start marker in entry 0, to {@code step} while {@code wanted}
+     * is true. Fails unless the batches cover the segment's offsets exactly.
      */
     public Promise<Void> forEachBatch(
             StreamId stream, SegmentInfo segment, BooleanSupplier wanted, Function<RecordCursor, Promise<Void>> step) {

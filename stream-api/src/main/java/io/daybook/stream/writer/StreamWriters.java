@@ -97,7 +97,7 @@ public final class StreamWriters {
         return settings.ownerLease();
     }
 
-    /** While cut off from the bookies, all writers and acquisitions fail with Unavailable and release their streams. */
+    /** While cut off, writers and acquisitions fail with Unavailable, and release their streams without bookies. */
     public void setCutOff(boolean next) {
         cutOff = next;
         if (next) {

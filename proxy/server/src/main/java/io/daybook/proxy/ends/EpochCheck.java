@@ -28,8 +28,8 @@ final class EpochCheck {
         /** A later writer has started a segment. */
         SUPERSEDED,
         /**
-         * No later writer was reported, but enough bookies for an ack quorum are new, restarted, silent or keep no
-         * epochs, so one may exist.
+         * No bookie reported a later writer, but one may exist: the bookies that cannot rule it out (new, restarted,
+         * not responding, or without epoch tracking) are enough to form an ack quorum.
          */
         INCOMPLETE,
         /** No bookie has responded. */
@@ -97,7 +97,7 @@ final class EpochCheck {
         survey.onComplete(
                 responses -> {
                     if (loop.clock().nanos() - startNanos >= StreamEpochs.Survey.DELAY_MAX.toNanos()) {
-                        // The survey may lack new bookies, for example after a pause of this process, so repeat it.
+                        // A slow survey, as after a JVM pause, may omit bookies that just joined. Repeat it.
                         waiting.addAll(waiters);
                         return;
                     }

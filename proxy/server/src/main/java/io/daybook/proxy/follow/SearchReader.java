@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads records that the proxy inspects itself instead of delivering them, within the memory budget for readers. While
- * other reads wait for memory, it needs a {@linkplain SharedTails#newArchiveTurn turn} to wait for the archive.
+ * Reads records for the proxy's own searches, using reader memory. If memory is contended, a read from the archive
+ * needs a {@linkplain SharedTails#newArchiveTurn turn}; without one, it frees its memory, queues and then reopens.
  *
  * <p>Thread safety: the methods may be called from any thread, each after the previous one has completed.
  */
@@ -31,7 +31,7 @@ public final class SearchReader implements AutoCloseable {
     private final Reservation memory;
     private final Reservation archiveTurn;
     private final Loop loop;
-    private final EvictedOffsets evicted = new EvictedOffsets();
+    private final EvictedOffsets archiveOnly = new EvictedOffsets();
     private volatile @Nullable StreamReader reader;
 
     /** Creates a reader, which the caller must close even if {@link #open} fails. */
@@ -61,18 +61,18 @@ public final class SearchReader implements AutoCloseable {
     }
 
     /**
-     * Reads the next records. Waits up to 10 s for records or an archive turn, and 10 s more after queuing for a turn.
+     * Reads the next records, with a timeout of 10 s. The timeout restarts if the read queues for a turn and gets it.
      *
      * @return a future of {@link Records#NONE} after a timeout, in which case the caller must close this reader. It can
      *     also fail as {@link #open} does.
      */
     public CompletableFuture<Records> next(int recordsMax, long bytesMax) {
         return Async.on(loop, () -> {
-            if (!evicted.contains(offset()) || archiveTurn.budget().waiting() > 0) {
+            if (!archiveOnly.contains(offset()) || archiveTurn.budget().waiting() > 0) {
                 archiveTurn.release();
             }
-            if (!evicted.isKnown() && isContended()) {
-                evicted.lookUp(stream, loop);
+            if (!archiveOnly.isKnown() && othersWaitForMemory()) {
+                archiveOnly.lookUp(stream, loop);
             }
             return read(recordsMax, bytesMax, newDeadline());
         });
@@ -89,7 +89,7 @@ public final class SearchReader implements AutoCloseable {
                     if (!records.equals(Records.NONE) || deadline.expired(loop.clock())) {
                         return loop.completed(records);
                     }
-                    if (mayKeepWaiting()) {
+                    if (tryKeepMemory()) {
                         return read(recordsMax, bytesMax, deadline);
                     }
                     StartPosition position = StartPosition.offset(current.offset());
@@ -103,18 +103,18 @@ public final class SearchReader implements AutoCloseable {
                 });
     }
 
-    private boolean mayKeepWaiting() {
-        if (!isContended()) {
+    private boolean tryKeepMemory() {
+        if (!othersWaitForMemory()) {
             return true;
         }
-        if (evicted.contains(offset())) {
+        if (archiveOnly.contains(offset())) {
             return archiveTurn.tryResize(1);
         }
-        evicted.lookUp(stream, loop);
+        archiveOnly.lookUp(stream, loop);
         return true;
     }
 
-    private boolean isContended() {
+    private boolean othersWaitForMemory() {
         return memory.budget().waiting() > 0;
     }
 

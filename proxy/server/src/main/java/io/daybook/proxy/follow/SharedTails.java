@@ -79,7 +79,7 @@ public final class SharedTails implements AutoCloseable {
         this.namespace = namespace;
         this.loops = loops;
         this.memory = memory;
-        // A budget can overcommit for a request above half of its capacity, so one turn must be at most half.
+        // At least 2, because a turn has size 1 and MemoryBudget may overcommit for a request above half its capacity.
         long turns = Math.max(2, memory.readers().capacity() / ProxyMemory.READER_BYTES / 4);
         this.archiveTurns =
                 new MemoryBudget("archive turns", turns, memory.readers().clock());
@@ -108,21 +108,21 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /**
-     * Returns an empty reservation for an <em>archive turn</em>: a permit to hold reader memory while waiting for the
-     * archive. Resize it to 1 to take the turn. All turns together cover a quarter of the reader memory, and owned
-     * streams can borrow half, so a hung archive leaves memory for other reads. A reader with a turn stays open while
-     * it waits, because a busy cache would drop its download before a retry.
+     * Returns an empty reservation for an <em>archive turn</em>, a permit to hold reader memory while waiting for the
+     * archive. Resize it to 1 to take the turn. Turns use at most a quarter of the reader memory, so a hung archive
+     * leaves some for other reads, even if half is lent to owned streams. A reader with a turn stays open while it
+     * waits: if it closed and retried, the archive's block cache could evict the downloaded block in between.
      */
     public Reservation newArchiveTurn() {
         return archiveTurns.newReservation();
     }
 
-    /** Resolves the name of a stream and opens a follower whose records are not charged to a response. */
+    /** Resolves the name of a stream and opens a follower that reserves no memory for the records it returns. */
     public CompletableFuture<StreamReader> open(String stream, StartPosition start, ReaderOptions options) {
         return namespace.open(stream).thenCompose(found -> open(found, start, options));
     }
 
-    /** Opens a follower whose records are not charged to a response. */
+    /** Opens a follower that reserves no memory for the records it returns. */
     public CompletableFuture<StreamReader> open(LogStream stream, StartPosition start, ReaderOptions options) {
         return open(stream, start, options, null);
     }

@@ -56,13 +56,13 @@ public final class GroupLogs implements AutoCloseable {
         /**
          * Reports that the namespace has group streams. It is called at most once.
          *
-         * @return a future that completes when the listener can serve groups. Until then, this proxy acquires no stream.
          * @return a future that completes when the listener can serve groups. Until then, no stream is acquired.
-         * default CompletableFuture<Void> prepare() {
-         * return CompletableFuture.completedFuture(null);
-         * }
-         *
-         * /** Reports that this proxy has become the owner of a stream. The listener must load {@code log}. */
+         */
+        default CompletableFuture<Void> prepare() {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        /** Reports that this proxy has become the owner of a stream. The listener must load {@code log}. */
         void onAcquired(GroupLog log);
 
         /** Reports that this proxy no longer owns the stream of {@code log}, which {@link #onAcquired} received. */

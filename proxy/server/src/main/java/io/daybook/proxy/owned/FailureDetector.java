@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects failed proxies. Pings the next proxies in address order, and challenges a suspect through the metadata store:
- * unless the suspect responds there, it is evicted. Pings and the challenge each get half of the failure timeout. A
- * wrong suspicion costs only a takeover, because safety rests on fencing. See docs/operate/failover.md.
+ * Detects failed proxies. Pings the three proxies that follow this one in a ring ordered by address. A suspect is
+ * challenged through the metadata store, and evicted unless it responds there. Each step gets half of the failure
+ * timeout. A wrong suspicion costs only a takeover, because fencing ensures safety. See docs/operate/failover.md.
  *
  * <p>Thread safety: confined to the main loop, except {@link #isStalled} and {@link #close}.
  */
@@ -33,7 +33,7 @@ final class FailureDetector {
     /** The longest backoff between the challenges of a proxy that responds to them, but not to pings. */
     private static final int BACKOFF_TICKS_MAX = 32;
 
-    /** A proxy that stops gracefully responds to a challenge or two, which is no reason for a warning. */
+    /** Warn only at this backoff: during a graceful shutdown, a proxy misses pings but responds to challenges. */
     private static final int WARNING_BACKOFF_TICKS = 4;
 
     private final ProcessRegistry registry;
@@ -98,7 +98,7 @@ final class FailureDetector {
 
     private Promise<Void> tick() {
         if (hasPaused()) {
-            observed.values().forEach(Peer::acquit);
+            observed.values().forEach(Peer::clearSuspicion);
         }
         tickNanos = loop.clock().nanos();
         observed.values().forEach(Peer::tick);
@@ -137,7 +137,7 @@ final class FailureDetector {
         private String lastFailure = "";
 
         private int challengesInFlight;
-        private long acquittals;
+        private long suspicionGeneration;
         private int backoffTicks;
         private int ticksToWait;
 
@@ -147,9 +147,9 @@ final class FailureDetector {
         }
 
         /** Drops the suspicion, and abandons a challenge in flight. */
-        void acquit() {
+        void clearSuspicion() {
             health = Health.RESPONSIVE;
-            acquittals++;
+            suspicionGeneration++;
             missedPings = 0;
             backoffTicks = 0;
             ticksToWait = 0;
@@ -176,7 +176,7 @@ final class FailureDetector {
                     health = Health.SILENT;
                     ticksToWait = 0;
                 }
-                // Killing a proxy breaks the connection. Ping again: only a new connection shows that nothing listens.
+                // A kill only breaks the open connection. Ping again: a refused connection shows the process is gone.
                 if (mayRepeat && !ticks.isClosed()) {
                     ping(false);
                 }
@@ -192,7 +192,7 @@ final class FailureDetector {
                 health = Health.STALLED;
                 challengeIfSuspected();
             } else {
-                acquit();
+                clearSuspicion();
             }
         }
 
@@ -226,9 +226,9 @@ final class FailureDetector {
                 case SILENT, RESPONSIVE -> "was silent" + lastFailure;
             };
             challengesInFlight++;
-            long acquittalsBefore = acquittals;
-            loop.<Verdict>adopt(
-                            registry.challenge(instanceId, silent, () -> acquittals == acquittalsBefore && mayEvict()))
+            long generationBefore = suspicionGeneration;
+            loop.<Verdict>adopt(registry.challenge(
+                            instanceId, silent, () -> suspicionGeneration == generationBefore && mayEvict()))
                     .whenComplete((verdict, failure) -> challengesInFlight--)
                     .onComplete(
                             verdict -> onVerdict(verdict, reason),

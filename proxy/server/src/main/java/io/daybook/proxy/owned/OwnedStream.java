@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * This proxy's ownership of one stream, from the attempt to acquire the stream until its release.
  *
  * <pre>
- * OFFERING     -> OPENING       no proxy that placement prefers has accepted the stream
+ * OFFERING     -> OPENING       the stream was first offered to the preferred proxies, and none has accepted it
  * OFFERING     -> RELEASED      another process owns the stream, or this proxy is draining
  * OPENING      -> OWNED         the writer is open
  * OPENING      -> RELEASED      the writer could not be opened
@@ -59,10 +59,10 @@ final class OwnedStream {
     /** Whether the stream counts towards the memory budget, which it does until its writer has ended. */
     boolean charged;
 
-    /** The URL of a proxy that is presumed dead, whose ownership the acquisition waits out; or the empty string. */
+    /** The URL of a proxy presumed dead, or "". If it owns the stream, the acquisition waits instead of failing. */
     String deadProxy = "";
 
-    /** How to open the writer. A segment is opened during recovery only if appends are expected, not for readers. */
+    /** How to open the writer. SHARED_FOR_APPENDS, set when appends are expected, creates the next segment early. */
     WriterClaim claim = WriterClaim.SHARED;
 
     int requestsInFlight;

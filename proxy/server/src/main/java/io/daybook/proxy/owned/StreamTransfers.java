@@ -201,7 +201,7 @@ public final class StreamTransfers {
         placement.prepareMovesWith(preparation);
     }
 
-    /** Runs the {@link MovePreparation} for all streams before a shutdown. Completes on any thread. */
+    /** Runs the {@link MovePreparation} for a move of all streams that lasts until exit. Completes on any thread. */
     public CompletableFuture<Void> prepareStop() {
         return placement.prepareMove(null, new CompletableFuture<Void>());
     }

@@ -28,7 +28,7 @@ final class ReadGate {
         serving.loop().run(() -> transfers.addDrainParticipant(this::onDrainChange));
     }
 
-    /** Starts a read, which must release its resources through a {@link Cleanup}, because its result may be dropped. */
+    /** Starts a read. A cut-off discards its result, so it must free its resources itself, with a {@link Cleanup}. */
     <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> read) {
         return run(read, Outcome.NOT_APPLIED);
     }

@@ -214,7 +214,7 @@ public final class WriteOperations {
     }
 
     /**
-     * Fences the current writer of a stream, and makes the caller the <em>leader</em>: the only client that may append.
+     * Fences the current writer, and makes the caller the stream's <em>leader</em> until another writer replaces it.
      *
      * @param expectedEpoch the stream's epoch; otherwise the request fails with ConditionFailed and that epoch
      */
