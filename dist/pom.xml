@@ -123,6 +123,7 @@
                     <sourceFileInclude>ledger-core/src/main/java/io/daybook/ledger/*.java</sourceFileInclude>
                     <sourceFileInclude>stream-api/src/main/java/io/daybook/stream/*.java</sourceFileInclude>
                     <sourceFileInclude>namespace/src/main/java/io/daybook/namespace/*.java</sourceFileInclude>
+                    <sourceFileInclude>namespace/src/main/java/io/daybook/replica/*.java</sourceFileInclude>
                     <sourceFileInclude>proxy/client/src/main/java/io/daybook/proxy/*.java</sourceFileInclude>
                     <sourceFileInclude>testkit/src/main/java/io/daybook/testkit/*.java</sourceFileInclude>
                     <sourceFileInclude>micrometer/src/main/java/io/daybook/micrometer/*.java</sourceFileInclude>

@@ -92,6 +92,7 @@
               <artifact>io.daybook:daybook-namespace</artifact>
               <includes>
                 <include>io/daybook/namespace/*</include>
+                <include>io/daybook/replica/*</include>
                 <include>io/daybook/namespace/access/Identity*</include>
               </includes>
             </filter>

@@ -22,6 +22,7 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
+import io.daybook.base.Internal;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -152,7 +153,7 @@ final class ArchitectureTest {
             "namespace.archive",
             "namespace.summary..",
             "namespace.ownership.. namespace.retention.. namespace.access..",
-            "namespace.client..",
+            "namespace.client.. replica",
             "backup",
             "backup.reconcile..",
             "migrate.source",
@@ -170,6 +171,16 @@ final class ArchitectureTest {
     @ArchTest
     static final ArchRule packagesFormNoCycle =
             slices().matching("io.daybook.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule theReplicaUsesOnlyTheApi = in("io.daybook.replica")
+            .mayNotImport(describe(
+                    "an internal class",
+                    type -> type.isAnnotatedWith(Internal.class)
+                            || (type.getPackageName().startsWith("io.daybook.")
+                                    && !type.getSimpleName().equals("DataSize")
+                                    && !Set.of("io.daybook.replica", "io.daybook.namespace", "io.daybook.stream")
+                                            .contains(type.getPackageName()))));
 
     @ArchTest
     static final ArchRule streamsDoNotDependOnTheBookie = in(
@@ -347,11 +358,11 @@ final class ArchitectureTest {
 
     /**
      * The benchmarks' child processes are exempt. Their watchdog thread, which detects the parent's exit, runs inside
-     * third-party programs that do not have Daybook on their class path.
+     * third-party programs that do not have Daybook on their class path. So is the replica, which uses only the API.
      */
     @ArchTest
     static final ArchRule onlyBaseExecCreatesThreads = in("io.daybook..")
-            .except("io.daybook.base.exec..", "io.daybook.benchmarks.child")
+            .except("io.daybook.base.exec..", "io.daybook.benchmarks.child", "io.daybook.replica")
             .mayNotImport(named("java.lang.Thread", "java.util.concurrent.Executors"));
 
     @ArchTest

@@ -37,6 +37,7 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.registry",
             "ProxyNamespace.systemStreams",
             "ProxyNamespace.topics",
+            "ProxyNamespace.elections",
             "ProxyNamespace.reachesBookies",
             "ProxyNamespace.canOpenSegment",
             "ProxyNamespace.setCutOff",

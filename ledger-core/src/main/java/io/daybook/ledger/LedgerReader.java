@@ -178,7 +178,7 @@ public interface LedgerReader extends AutoCloseable {
      */
     @Internal
     default CompletableFuture<Probe> probe(long firstWantedEntry, boolean quorumSuffices) {
-        return CompletableFuture.completedFuture(new Probe(false, null));
+        return CompletableFuture.completedFuture(new Probe(false, false, null));
     }
 
     /**
@@ -196,11 +196,13 @@ public interface LedgerReader extends AutoCloseable {
      * The result of {@link LedgerReader#probe}.
      *
      * @param open true if no fence of the ledger had completed before the call, and false if one may have
+     * @param complete whether a bookie of every ack quorum has responded, so that {@code newest} or the LAC is at least
+     *     the last entry that was acknowledged before the call
      * @param newest the newest entry that a bookie has returned, which may be unconfirmed; the caller must close it
      * @hidden
      */
     @Internal
-    record Probe(boolean open, @Nullable LedgerEntry newest) {}
+    record Probe(boolean open, boolean complete, @Nullable LedgerEntry newest) {}
 
     /** Closes this reader and fails its calls in flight. The ledger itself is not affected. */
     @Override

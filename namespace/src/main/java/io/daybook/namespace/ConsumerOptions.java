@@ -32,7 +32,8 @@ public record ConsumerOptions(
     }
 
     /**
-     * Sets where the cursor is created if it does not exist. An existing cursor keeps its offset.
+     * Sets where the cursor is created if it does not exist. An existing cursor keeps its offset. A later call of {@link
+     * #withCursor} replaces this position.
      *
      * @param next the start position
      * @return a copy of these options with that value
@@ -42,7 +43,7 @@ public record ConsumerOptions(
     }
 
     /**
-     * Sets how the cursor is acquired. This also replaces the start position.
+     * Sets how the cursor is acquired. This also replaces the start position, so call {@link #withStart} afterwards.
      *
      * @param next the cursor options
      * @return a copy of these options with that value

@@ -6,6 +6,7 @@ import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -183,12 +184,26 @@ public final class Daybook implements AutoCloseable {
      * Creates a stream unless it exists. The configuration of an existing stream is not changed.
      *
      * @param name the name of the stream
-     * @param config the configuration of a new stream
+     * @param config the whole configuration of a new stream; the namespace's {@linkplain #defaults defaults} do not apply
      * @return true if this call created the stream
      * @throws StreamException if the operation fails
      */
     public boolean createIfMissing(String name, StreamConfig config) {
         return call(() -> namespace.createIfMissing(name, config));
+    }
+
+    /**
+     * Creates a stream from the namespace's {@linkplain #defaults default configuration}, unless it exists. The
+     * configuration of an existing stream is not changed.
+     *
+     * @param name the name of the stream
+     * @param change computes the configuration of a new stream from the defaults, such as {@code config ->
+     *     config.withCodec(Codec.ZSTD)}; it runs once, on an I/O thread
+     * @return true if this call created the stream
+     * @throws StreamException if the operation fails
+     */
+    public boolean createIfMissing(String name, UnaryOperator<StreamConfig> change) {
+        return call(() -> namespace.createIfMissing(name, change));
     }
 
     /**
@@ -317,9 +332,10 @@ public final class Daybook implements AutoCloseable {
      *
      * @param name the name of the stream
      * @param change computes the new configuration from the current one, such as {@code config ->
-     *     config.withCodec(Codec.ZSTD)}; it runs on an I/O thread, possibly more than once
+     *     config.withCodec(Codec.ZSTD)}; it runs once, on an I/O thread
      * @return the description after the change
-     * @throws StreamException {@code NotFound} if there is no such stream
+     * @throws StreamException {@code NotFound} if there is no such stream, or {@code Invalid} if another request has
+     *     changed the configuration meanwhile. The call then has no effect, and may be retried.
      */
     public StreamInfo configure(String name, UnaryOperator<StreamConfig> change) {
         return call(() -> namespace.configure(name, change));
@@ -399,6 +415,35 @@ public final class Daybook implements AutoCloseable {
      */
     public LogWriter openWriter(String name, WriterOptions options) {
         return new LogWriter((RecoveringWriter) call(() -> namespace.openWriter(name, options)));
+    }
+
+    /**
+     * Waits as a standby until Daybook elects this process as the leader of a stream. That happens when the current
+     * leader closes, or its lease expires. The wait has no timeout, and continues through outages that begin later.
+     *
+     * @param name the name of the stream
+     * @return the leader's writer
+     * @throws StreamException {@code NotFound}, {@code SealedStream}, or {@code Unavailable} if the stream cannot be looked up
+     * @see #lead(String, LeaderOptions)
+     */
+    public LogWriter lead(String name) {
+        return lead(name, LeaderOptions.ELECTION);
+    }
+
+    /**
+     * Makes this process the leader of a stream. The leader's writer is {@linkplain WriterOptions#withOrdered ordered},
+     * and all its operations fail once it has been replaced. Other writers are refused until it closes, unless they
+     * {@linkplain WriterOptions#takingOver take the stream over}. The writer's {@link LogWriter#committedTail} is the
+     * exact tail, and its {@link LogWriter#closed} reports a replacement.
+     *
+     * @param name the name of the stream
+     * @param options Daybook's election, or the application's own term
+     * @return the leader's writer
+     * @throws StreamException {@code NotFound}, {@code SealedStream}, or {@code FenceRejected} if the stream has had a
+     *     higher term
+     */
+    public LogWriter lead(String name, LeaderOptions options) {
+        return new LogWriter((RecoveringWriter) call(() -> namespace.lead(name, options)));
     }
 
     /**

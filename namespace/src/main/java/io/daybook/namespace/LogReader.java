@@ -181,7 +181,8 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     }
 
     /**
-     * Finds the current tail of the stream. If compaction removes records during the iteration because of newer ones
+     * Finds the current tail of the stream, which can miss the latest appends of another process; see {@link
+     * #toExactTail}. If compaction removes records during the iteration because of newer ones
      * beyond that tail, the iteration includes those, so that no key is missing.
      *
      * @return the records from the reader's position up to that tail; iterating over them advances this reader
@@ -189,6 +190,18 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      */
     public Iterable<ReadRecord> toTail() {
         long tail = Waiting.call(stream::tail);
+        return () -> new RecordIterator(tail, true);
+    }
+
+    /**
+     * Finds a tail that includes every append that was acknowledged before this call, in any process. Otherwise this
+     * method works like {@link #toTail}.
+     *
+     * @return the records from the reader's position up to that tail; iterating over them advances this reader
+     * @throws StreamException {@code Unavailable} if the tail cannot be {@linkplain LogStream#exactTail confirmed}
+     */
+    public Iterable<ReadRecord> toExactTail() {
+        long tail = Waiting.call(stream::exactTail);
         return () -> new RecordIterator(tail, true);
     }
 

@@ -114,7 +114,7 @@ public final class LogWriter implements AutoCloseable {
      * Appends one record without waiting for the result. If the queue is full, an {@linkplain WriterOptions#withOrdered
      * ordered} writer blocks until it has space, and any other writer fails the append with {@code Throttled}.
      *
-     * @param record the record
+     * @param record the record, whose arrays are not copied and must not change until the future completes
      * @return a future that completes on an I/O thread when the record is durable, or fails with a {@link
      *     StreamException}
      */
@@ -200,6 +200,29 @@ public final class LogWriter implements AutoCloseable {
      */
     public void truncate(long offset) {
         call(() -> writer.truncate(offset));
+    }
+
+    /**
+     * Sets one {@linkplain StreamConfig#properties property} of the stream after the earlier appends, unless this writer
+     * has been replaced. {@link Daybook#configure} has no such condition.
+     *
+     * @param key the key of the property
+     * @param value the new value, or null to remove the property
+     * @throws StreamException {@code OwnershipLost} or {@code FenceRejected} as for {@link #truncate}, and {@code Invalid}
+     *     if the properties would be too large, or if this writer shares the stream through a proxy
+     */
+    public void setProperty(String key, @Nullable String value) {
+        call(() -> writer.setProperty(key, value));
+    }
+
+    /**
+     * Returns a future that completes on an I/O thread when this writer has stopped. It completes normally after {@link
+     * #close} or {@link #abort}, and otherwise fails with the reason. The writer of a {@linkplain Daybook#lead leader}
+     * fails it with {@code OwnershipLost} soon after it was replaced, even if it does not append. It also stops when
+     * an append fails.
+     */
+    public CompletableFuture<Void> closed() {
+        return writer.closed();
     }
 
     /**

@@ -5,6 +5,8 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -20,6 +22,7 @@ import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.memory.ClientMemory;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
@@ -76,11 +79,24 @@ public interface Namespace extends AutoCloseable {
      * Creates a stream unless it exists. The configuration of an existing stream is not changed.
      *
      * @param name the name of the stream
-     * @param config the configuration of a new stream
+     * @param config the whole configuration of a new stream; the namespace's {@linkplain #defaults defaults} do not apply
      * @return a future with true if this call created the stream
      */
     default CompletableFuture<Boolean> createIfMissing(String name, StreamConfig config) {
         return wasCreated(create(name, config));
+    }
+
+    /**
+     * Creates a stream from the namespace's {@linkplain #defaults default configuration}, unless it exists. The
+     * configuration of an existing stream is not changed.
+     *
+     * @param name the name of the stream
+     * @param change computes the configuration of a new stream from the defaults; it runs once, on an I/O thread
+     * @return a future with true if this call created the stream
+     */
+    default CompletableFuture<Boolean> createIfMissing(String name, UnaryOperator<StreamConfig> change) {
+        Objects.requireNonNull(change, "change must not be null");
+        return wasCreated(defaults().thenCompose(config -> create(name, change.apply(config))));
     }
 
     /**
@@ -200,9 +216,10 @@ public interface Namespace extends AutoCloseable {
      *
      * @param name the name of the stream
      * @param change computes the new configuration from the current one, such as {@code config ->
-     *     config.withCodec(Codec.ZSTD)}; it runs on an I/O thread, possibly more than once
+     *     config.withCodec(Codec.ZSTD)}; it runs once, on an I/O thread
      * @return a future with the description after the change. It fails with {@code NotFound} if there is no such
-     *     stream.
+     *     stream. It fails with {@code Invalid} and has no effect if another request has changed the configuration
+     *     meanwhile; the caller may then retry.
      */
     default CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
         return unsupported("configure streams");
@@ -279,6 +296,49 @@ public interface Namespace extends AutoCloseable {
      *     before this one is ready.
      */
     CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options);
+
+    /**
+     * Waits as a standby until Daybook elects this client as the leader of a stream.
+     *
+     * @param name the name of the stream
+     * @return a future with the leader's writer; cancel it to stop waiting
+     * @see #lead(String, LeaderOptions)
+     */
+    default CompletableFuture<StreamWriter> lead(String name) {
+        return lead(name, LeaderOptions.ELECTION);
+    }
+
+    /**
+     * Makes this client the leader of a stream. The leader's writer is {@linkplain WriterOptions#withOrdered ordered},
+     * and all its operations fail once it has been replaced. Other writers are refused until it closes, unless they
+     * {@linkplain WriterOptions#takingOver take the stream over}. The writer's {@link StreamWriter#committedTail} is the
+     * exact tail, and its {@link StreamWriter#closed} reports a replacement.
+     *
+     * @param name the name of the stream
+     * @param options Daybook's election, which also waits through outages that begin later, or the application's own term
+     * @return a future with the leader's writer; cancel it to stop waiting. It fails with {@code NotFound} or {@code
+     *     SealedStream}, and with {@code FenceRejected} if the stream has had a higher term.
+     */
+    default CompletableFuture<StreamWriter> lead(String name, LeaderOptions options) {
+        Objects.requireNonNull(options, "options must not be null; use LeaderOptions.ELECTION");
+        return Waiting.compose(
+                open(name),
+                stream -> Waiting.<LeaderSession, StreamWriter>map(
+                        stream.campaign(options),
+                        session -> RecoveringWriter.ofLeader(stream, session, memory().newWriter()),
+                        StreamWriter::close),
+                StreamWriter::close);
+    }
+
+    /**
+     * Returns the elections that a proxy holds for its clients.
+     *
+     * @hidden
+     */
+    @Internal
+    default Elections elections() {
+        throw new StreamException.Unsupported("this Namespace implementation cannot serve a proxy", null);
+    }
 
     /**
      * Opens a reader at the oldest record of a stream.

@@ -213,6 +213,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public Elections elections() {
+        return delegate.elections();
+    }
+
+    @Override
     public Topics topics() {
         return delegate.topics();
     }

@@ -2,6 +2,8 @@ package io.daybook.namespace;
 
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -60,6 +62,16 @@ record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogS
     @Override
     public CompletableFuture<Long> tail() {
         return delegate.tail();
+    }
+
+    @Override
+    public CompletableFuture<Long> exactTail() {
+        return delegate.exactTail();
+    }
+
+    @Override
+    public CompletableFuture<LeaderSession> campaign(LeaderOptions options) {
+        return delegate.campaign(options);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ImmutableRecords;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.OrderedMode;
@@ -64,6 +65,14 @@ final class RecoveringWriter implements StreamWriter {
     private final WriterOptions options;
     private final WriterAccount account;
 
+    /** Null unless this is the writer of an exclusive leader. */
+    private final @Nullable LeaderSession session;
+
+    /** Held while a property change is numbered and submitted, so that the numbers have the order of the requests. */
+    private final Object propertyOrder = new Object();
+
+    private long propertySequence;
+
     /** The epoch of the first delegate, which identifies this writer when it reopens the stream. */
     private final long firstEpoch;
 
@@ -82,6 +91,9 @@ final class RecoveringWriter implements StreamWriter {
 
     /** Why the stream can never be reopened, or null. */
     private volatile @Nullable StreamException lost;
+
+    /** Whether {@link #depose} has aborted the delegate, whose requests then fail with Closed. */
+    private volatile boolean deposed;
 
     /** The largest fencing token that the application has used. It guards truncate and seal. */
     private long fence = AppendOptions.NO_FENCE;
@@ -117,6 +129,27 @@ final class RecoveringWriter implements StreamWriter {
     private record Stop(long number, Throwable cause) {}
 
     RecoveringWriter(LogStream stream, StreamWriter delegate, WriterOptions options, WriterAccount account) {
+        this(stream, delegate, options, account, null);
+    }
+
+    /**
+     * Creates the writer of an exclusive leader. The writer and the lease end together, and they end at the first failed
+     * append. A leader that can append no more would otherwise keep its standbys waiting.
+     */
+    static RecoveringWriter ofLeader(LogStream stream, LeaderSession session, WriterAccount account) {
+        RecoveringWriter writer =
+                new RecoveringWriter(stream, session.writer(), LeaderSession.WRITER_OPTIONS, account, session);
+        session.replaced().thenAccept(writer::depose);
+        return writer;
+    }
+
+    private RecoveringWriter(
+            LogStream stream,
+            StreamWriter delegate,
+            WriterOptions options,
+            WriterAccount account,
+            @Nullable LeaderSession session) {
+        this.session = session;
         this.account = account;
         this.firstEpoch = delegate.epoch();
         this.stream = stream;
@@ -227,8 +260,22 @@ final class RecoveringWriter implements StreamWriter {
     public CompletableFuture<Long> execute(WriterCommand command) {
         WriterCommand guarded = command.withGuard(guard());
         return call(
-                command.kind() == WriterCommand.Kind.TRUNCATE ? Kind.TRUNCATE : Kind.CONTROL,
+                switch (command.kind()) {
+                    case TRUNCATE -> Kind.TRUNCATE;
+                    case SET_PROPERTY -> Kind.SET_PROPERTY;
+                    default -> Kind.CONTROL;
+                },
                 writer -> writer.execute(guarded));
+    }
+
+    @Override
+    public CompletableFuture<Void> setProperty(String key, @Nullable String value) {
+        Objects.requireNonNull(key, "the key must not be null");
+        synchronized (propertyOrder) {
+            WriterCommand.Property property = new WriterCommand.Property(key, value, ++propertySequence);
+            return Waiting.unwrapped(
+                    execute(WriterCommand.of(property, guard())).thenRun(() -> {}));
+        }
     }
 
     LogStream logStream() {
@@ -282,9 +329,19 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     private CompletableFuture<Void> endWith(CompletableFuture<Void> last) {
+        boolean aborted = isAborted();
         closeRequested.complete(null);
-        return Waiting.unwrapped(
-                last.whenComplete((done, failure) -> end(failure)).copy());
+        return Waiting.unwrapped(last.whenComplete((done, failure) -> {
+                    end(failure);
+                    if (session != null && !aborted && lost == null) {
+                        session.resign().run();
+                    }
+                })
+                .copy());
+    }
+
+    private synchronized boolean isAborted() {
+        return closeRequestNumber < 0;
     }
 
     @Override
@@ -296,6 +353,17 @@ final class RecoveringWriter implements StreamWriter {
         StreamWriter aborted = delegate;
         aborted.abort();
         aborted.closed().whenComplete((done, earlierFailure) -> end(null));
+    }
+
+    /** Stops a leader that has lost its lease or its stream. Its successor may not have fenced it yet. */
+    private void depose(StreamException reason) {
+        // A leader that is closing may see its own resignation.
+        if (!closeRequested.isDone() && !ended.isDone()) {
+            lost = reason;
+            deposed = true;
+            end(reason);
+            abort();
+        }
     }
 
     @Override
@@ -445,7 +513,8 @@ final class RecoveringWriter implements StreamWriter {
 
     /** Returns the failure that the application gets when the stream is not reopened for a request. */
     private Throwable finalForm(Throwable failure) {
-        if (!isOutage(failure, true)) {
+        boolean abortedByDepose = deposed && failure instanceof StreamException.Closed;
+        if (!abortedByDepose && !isOutage(failure, true)) {
             return failure;
         }
         StreamException outage = (StreamException) failure;
@@ -483,6 +552,9 @@ final class RecoveringWriter implements StreamWriter {
         }
         release(request);
         request.result.completeExceptionally(failure);
+        if (session != null && request.kind == Kind.APPEND && !closeRequested.isDone() && !ended.isDone()) {
+            close();
+        }
     }
 
     /** Returns the failure for an append, flush, truncation or seal after the append at which this writer has stopped, or null. */
@@ -495,6 +567,8 @@ final class RecoveringWriter implements StreamWriter {
             case FLUSH -> options.ordered() ? OrderedMode.stopped("flush", stream.name(), stop.cause()) : null;
             case SEAL -> OrderedMode.stopped("seal", stream.name(), stop.cause());
             case TRUNCATE -> OrderedMode.stopped("truncate", stream.name(), stop.cause());
+            case SET_PROPERTY ->
+                OrderedMode.stopped(WriterCommand.Kind.SET_PROPERTY.verb(), stream.name(), stop.cause());
             case CONTROL, CLOSE -> null;
         };
     }
@@ -671,7 +745,7 @@ final class RecoveringWriter implements StreamWriter {
             delegateStopped = true;
             if (state != State.RECOVERING && !isOutage(failure, true)) {
                 end(failure);
-            } else if (mayResume(failure) && reopensWhenIdle) {
+            } else if ((mayResume(failure) || session != null) && reopensWhenIdle) {
                 resumeOrEnd();
             }
         });
@@ -679,7 +753,7 @@ final class RecoveringWriter implements StreamWriter {
 
     /**
      * Reopens the stream after the delegate has lost it to an unknown process, even if the application is idle. If that
-     * process is another writer, the attempt fails {@link #closed}.
+     * process is another writer, the attempt fails {@link #closed}. An exclusive leader does so after any outage.
      */
     private void resumeOrEnd() {
         if (!closeRequested.isDone() && !ended.isDone()) {
@@ -689,13 +763,21 @@ final class RecoveringWriter implements StreamWriter {
         }
     }
 
-    private void end(@Nullable Throwable failure) {
+    private void end(@Nullable Throwable thrown) {
+        Throwable failure = thrown == null && session != null ? stopCause() : thrown;
         if (failure == null) {
             ended.complete(null);
         } else {
             ended.completeExceptionally(Futures.cause(failure));
         }
         account.wake();
+        if (session != null) {
+            session.release().run();
+        }
+    }
+
+    private synchronized @Nullable Throwable stopCause() {
+        return stop == null ? null : stop.cause();
     }
 
     // ---- requests
@@ -704,6 +786,7 @@ final class RecoveringWriter implements StreamWriter {
         APPEND,
         FLUSH,
         TRUNCATE,
+        SET_PROPERTY,
         /** An idempotent operation, such as a barrier or a fence. */
         CONTROL,
         CLOSE,

@@ -68,6 +68,16 @@ public final class LogRecord {
     }
 
     /**
+     * Creates a tombstone: a record without a value, which tells consumers that a key was deleted.
+     *
+     * @param key the key, which is encoded as UTF-8
+     * @return the record
+     */
+    public static LogRecord tombstone(String key) {
+        return tombstone(key.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
      * Creates a record from all of its parts, as a decoder does.
      *
      * @param key the key, which is not copied, or null
@@ -80,13 +90,23 @@ public final class LogRecord {
     }
 
     /**
-     * Sets the key. Daybook stores keys, but does not interpret them.
+     * Sets the key. In a {@linkplain CompactionPolicy compacted} stream, a record replaces the earlier ones with its key.
      *
      * @param next the key, which is not copied
      * @return a copy of this record with that key
      */
     public LogRecord withKey(byte[] next) {
         return new LogRecord(next, headers, value, txid, eventTime);
+    }
+
+    /**
+     * Sets the key from a string.
+     *
+     * @param next the key, which is encoded as UTF-8
+     * @return a copy of this record with that key
+     */
+    public LogRecord withKey(String next) {
+        return withKey(next.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -145,6 +165,21 @@ public final class LogRecord {
     /** Returns the value, or null for a tombstone. Do not modify the array. */
     public byte @Nullable [] value() {
         return value;
+    }
+
+    /** Returns the key decoded as UTF-8, or the empty string if {@link #key} is null. */
+    public String keyText() {
+        return key == null ? "" : new String(key, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the value decoded as UTF-8, or the empty string for a {@linkplain #isTombstone tombstone}. */
+    public String text() {
+        return value == null ? "" : new String(value, StandardCharsets.UTF_8);
+    }
+
+    /** Returns whether this record has no value. A record with an empty value is not a tombstone. */
+    public boolean isTombstone() {
+        return value == null;
     }
 
     /** Returns the transaction id that the application has set, or {@link #NO_TXID}. */

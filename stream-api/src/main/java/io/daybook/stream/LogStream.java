@@ -36,11 +36,32 @@ public interface LogStream {
 
     /**
      * Finds the tail of the stream, which is the offset after the last committed record. The stream needs no owner for
-     * this. The result is a lower bound; {@link StreamWriter#barrier} returns the exact tail.
+     * this. The result is a lower bound; see {@link #exactTail}.
      *
      * @return a future with the tail
      */
     CompletableFuture<Long> tail();
+
+    /**
+     * Finds a tail that includes every append that was acknowledged before this call, in any process. All records
+     * before it are committed. The writer is not disturbed.
+     *
+     * @return a future with the tail. It fails with {@code Unavailable} if the tail cannot be confirmed within 30 s, as
+     *     when the writer has crashed during an append and no other writer has recovered the stream yet.
+     */
+    default CompletableFuture<Long> exactTail() {
+        return unsupported("confirm the tail");
+    }
+
+    /**
+     * Makes this client the exclusive leader; see {@code Namespace.lead}. Cancelling the future ends the wait.
+     *
+     * @hidden
+     */
+    @Internal
+    default CompletableFuture<LeaderSession> campaign(LeaderOptions options) {
+        return unsupported("elect leaders");
+    }
 
     /**
      * Finds the first and the last transaction id of the stream. Like {@link #tail}, the result can miss the latest
@@ -212,9 +233,9 @@ public interface LogStream {
      * Changes the configuration of this stream. An open writer applies the change within seconds, and
      * starts a new segment if the replication or the digest type has changed.
      *
-     * @param change computes the new configuration from the current one; it runs on an I/O thread, possibly more than
-     *     once
-     * @return a future with the description after the change
+     * @param change computes the new configuration from the current one; it runs once, on an I/O thread
+     * @return a future with the description after the change. It fails with {@code Invalid} and has no effect if
+     *     another request has changed the configuration meanwhile; the caller may then retry.
      */
     default CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
         return unsupported("be configured");

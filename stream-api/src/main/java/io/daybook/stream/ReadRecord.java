@@ -1,6 +1,6 @@
 package io.daybook.stream;
 
-import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A record that was read from a stream, with the offset and timestamp that the stream assigned to it.
@@ -19,7 +19,22 @@ public record ReadRecord(long offset, long timestamp, long txid, LogRecord conte
         return content.eventTime() == LogRecord.NO_EVENT_TIME ? timestamp : content.eventTime();
     }
 
-    /** Returns the value, or an empty array for a tombstone. */
+    /** Returns the key, or null if the record has none. */
+    public byte @Nullable [] key() {
+        return content.key();
+    }
+
+    /** Returns the key decoded as UTF-8, or the empty string if the record has none. */
+    public String keyText() {
+        return content.keyText();
+    }
+
+    /** Returns whether the record has no value, which marks its key as deleted. */
+    public boolean isTombstone() {
+        return content.isTombstone();
+    }
+
+    /** Returns the value, or an empty array for a {@linkplain #isTombstone tombstone}. */
     public byte[] value() {
         byte[] value = content.value();
         return value == null ? new byte[0] : value;
@@ -27,6 +42,6 @@ public record ReadRecord(long offset, long timestamp, long txid, LogRecord conte
 
     /** Returns the value decoded as UTF-8, or the empty string for a tombstone. */
     public String text() {
-        return new String(value(), StandardCharsets.UTF_8);
+        return content.text();
     }
 }

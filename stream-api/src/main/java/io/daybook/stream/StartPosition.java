@@ -127,6 +127,18 @@ public record StartPosition(
     }
 
     /**
+     * Returns the position of the first record whose event time is at or after a time, or the tail if there is none.
+     *
+     * @param time the earliest event time
+     * @return the position
+     * @throws IllegalArgumentException if {@code time} is before 1970
+     * @see #eventTime(long)
+     */
+    public static StartPosition eventTime(Instant time) {
+        return eventTime(time.toEpochMilli());
+    }
+
+    /**
      * Returns the position of the first record with at least the given transaction id, or the tail if there is none.
      * A truncated txid therefore means the head, and a txid in the future means the tail; {@link #exactTxid} fails instead.
      *

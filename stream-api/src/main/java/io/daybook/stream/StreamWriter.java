@@ -3,8 +3,10 @@ package io.daybook.stream;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Futures;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An asynchronous writer of one stream. A direct writer owns its stream, and at most one process owns a stream at a
@@ -122,6 +124,23 @@ public interface StreamWriter {
     }
 
     /**
+     * Sets one {@linkplain StreamConfig#properties property} of the stream after the earlier appends, unless this writer
+     * has been replaced. {@link LogStream#configure} has no such condition.
+     *
+     * @param key the key of the property
+     * @param value the new value, or null to remove the property
+     * @return a future that completes when the property is stored. It fails with {@code OwnershipLost} or {@code
+     *     FenceRejected} as {@link #truncate} does. It fails with {@code Invalid} if the properties would be too large,
+     *     or if this writer shares the stream through a proxy.
+     */
+    default CompletableFuture<Void> setProperty(String key, @Nullable String value) {
+        WriterCommand.Property property =
+                new WriterCommand.Property(Objects.requireNonNull(key, "the key must not be null"), value, 0);
+        return Futures.own(
+                execute(WriterCommand.of(property, AppendOptions.DEFAULT)).thenRun(() -> {}));
+    }
+
+    /**
      * Executes a command after the earlier appends, and completes with the tail.
      *
      * @hidden
@@ -196,7 +215,8 @@ public interface StreamWriter {
 
     /**
      * Returns a future that completes when the writer has stopped. It completes normally after {@link #close} or
-     * {@link #abort}, and otherwise fails with the reason.
+     * {@link #abort}, and otherwise fails with the reason. The writer of a leader ({@code Namespace.lead}) fails it with
+     * {@code OwnershipLost} soon after it was replaced, even if it does not append. It also stops when an append fails.
      */
     CompletableFuture<Void> closed();
 

@@ -15,7 +15,10 @@ import java.util.Objects;
  */
 public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal, boolean ordered) {
 
-    /** Options for a writer that is not ordered, and that fails to open if a live process owns the stream. */
+    /**
+     * Options for a writer that is not ordered, and that fails to open if a live process owns the stream. They are not
+     * those of {@code openWriter(name)}, which waits for 30 s.
+     */
     public static final WriterOptions DEFAULT = new WriterOptions(Mode.FAIL_IF_OWNED, Duration.ZERO);
 
     /** Options for an {@linkplain #withOrdered ordered} writer that waits up to 30 s for another owner. */
@@ -52,6 +55,9 @@ public record WriterOptions(Mode mode, Duration waitMax, boolean stopOnRefusal, 
     /**
      * Returns options for a writer that fences the current writer of the stream, instead of waiting for it. Directly and
      * through a proxy, no append of the new writer succeeds after that of another writer.
+     *
+     * <p>The writer is not {@linkplain #withOrdered ordered}, so a failed append can leave a hole. For a write-ahead log,
+     * use {@code Daybook.lead} instead.
      */
     public static WriterOptions takingOver() {
         return new WriterOptions(Mode.TAKE_OVER, Duration.ZERO);

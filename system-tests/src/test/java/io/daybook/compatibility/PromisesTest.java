@@ -17,6 +17,7 @@ import io.daybook.micrometer.MetricsBinder;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.ProxyClient;
 import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.replica.Replica;
 import io.daybook.stream.LogStream;
 import io.daybook.testkit.TestCluster;
 import java.io.IOException;
@@ -88,6 +89,7 @@ final class PromisesTest {
             LedgerClient.class,
             LogStream.class,
             Namespace.class,
+            Replica.class,
             ProxyClient.class,
             TestCluster.class,
             MetricsBinder.class);

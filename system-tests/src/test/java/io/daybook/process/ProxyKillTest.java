@@ -108,7 +108,7 @@ class ProxyKillTest {
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void manyKillsAndDrainsLoseAndDuplicateNothing() {
         // A kill and a drain take about 40 seconds together.
-        int each = 1 + (int) Soak.share(6).toSeconds() / 40;
+        int each = 1 + (int) Soak.share(4).toSeconds() / 40;
         Soak.once("ProxyKillTest", seed -> run(seed, 200, 500, each, each));
     }
 

@@ -10,6 +10,7 @@ import io.daybook.tutorials.copy.ExactlyOnceCopy;
 import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.guide.AsyncGreeting;
 import io.daybook.tutorials.guide.Hello;
+import io.daybook.tutorials.guide.Leader;
 import io.daybook.tutorials.guide.PaymentConsumer;
 import io.daybook.tutorials.guide.PaymentProducer;
 import io.daybook.tutorials.guide.Recipes;
@@ -133,12 +134,21 @@ class TutorialsTest {
     }
 
     @Test
+    void theSecondLeaderOfTheGuideReplaysTheChangeOfTheFirst() throws Exception {
+        run(Leader::main);
+
+        assertThat(run(Leader::main)).containsOnlyOnce("replaying a change");
+    }
+
+    @Test
     void oldLeadersAreFenced() throws Exception {
         assertThat(run(FencedLeaders::main))
                 .containsExactly(
-                        "the old leader was refused: OWNERSHIP_LOST",
-                        "its term was refused: FENCE_REJECTED",
-                        "one replica counts 15, another 15");
+                        "the old leader sets a property: OWNERSHIP_LOST",
+                        "it appends: OWNERSHIP_LOST",
+                        "it campaigns with its old term: FENCE_REJECTED",
+                        "another writer opens the stream: OWNED",
+                        "node-2 leads, and a follower counts 15");
     }
 
     @Test
@@ -163,9 +173,18 @@ class TutorialsTest {
 
     @Test
     @Tag("process")
-    void aMachineStartsFromItsSnapshot() throws Exception {
+    void aReplicatedStoreSurvivesTheKillOfItsLeader() throws Exception {
         assertThat(run(Snapshots::main))
                 .containsExactly(
-                        "started from a snapshot up to offset 901 and 99 changes: all 1,000 changes are there");
+                        "a> wait             leader",
+                        "a> put color blue   was",
+                        "a> snapshot         saved",
+                        "a> put size large   was",
+                        "b> get size         is large",
+                        "a was killed; b takes over when a's lease has expired",
+                        "b> wait             leader",
+                        "b> put color green  was blue",
+                        "c> get color        is green",
+                        "c> get size         is large");
     }
 }

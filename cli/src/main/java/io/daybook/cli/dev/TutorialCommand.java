@@ -43,11 +43,11 @@ public final class TutorialCommand implements Callable<Integer> {
             new Lesson(1, "a first stream", FirstStream::main),
             new Lesson(2, "tail from another process", TailFromElsewhere::main),
             new Lesson(3, "a write-ahead log that survives kill -9", SurviveKill::main),
-            new Lesson(4, "a replicated state machine whose old leaders are fenced", FencedLeaders::main),
+            new Lesson(4, "one leader at a time, with your own election", FencedLeaders::main),
             new Lesson(5, "an exactly-once copy", ExactlyOnceCopy::main),
             new Lesson(6, "truncation and retention", TruncateAndRetain::main),
             new Lesson(7, "time travel", TimeTravel::main),
-            new Lesson(8, "snapshots of a state machine", Snapshots::main),
+            new Lesson(8, "a replicated key-value store with snapshots", Snapshots::main),
             new Lesson(9, "a consumer with a cursor", ResumingConsumer::main),
             new Lesson(11, "a table in a compacted stream", withJanitor(CompactedTable::main)));
 

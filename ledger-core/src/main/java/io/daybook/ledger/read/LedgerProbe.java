@@ -113,7 +113,7 @@ final class LedgerProbe {
     private void finish(boolean open) {
         LedgerEntry entry = newest;
         newest = null;
-        if (!result.complete(new Probe(open, entry)) && entry != null) {
+        if (!result.complete(new Probe(open, replication.covers(responded), entry)) && entry != null) {
             entry.close();
         }
     }

@@ -132,7 +132,7 @@ public final class QuorumReader implements LedgerReader, ClientLoop.Handle {
     public CompletableFuture<LedgerReader.Probe> probe(long firstWantedEntry, boolean quorumSuffices) {
         return onLoop(result -> {
             if (closed()) {
-                result.complete(new LedgerReader.Probe(false, null));
+                result.complete(new LedgerReader.Probe(false, false, null));
             } else {
                 LedgerProbe.start(ledger, digest, tail, firstWantedEntry, quorumSuffices, clientLoop, result);
             }

@@ -3,11 +3,12 @@ package io.daybook.namespace.client;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.MetadataRetry;
 import io.daybook.stream.CursorOptions;
-import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
@@ -27,11 +28,27 @@ import org.slf4j.LoggerFactory;
 final class CursorAcquisition {
     private static final Logger LOG = LoggerFactory.getLogger(CursorAcquisition.class);
 
+    /**
+     * A process needs two thirds of its session timeout to leave a silent ZooKeeper server. A leader must have that
+     * much of its lease left at any time.
+     */
+    private static final int LEADER_HEARTBEATS_PER_LEASE = 10;
+
     /** The condition under which the cursor is acquired. */
     sealed interface Mode {}
 
     /** Acquires the cursor at any lease epoch. The options say whether to wait for its holder. */
     record Open() implements Mode {}
+
+    /**
+     * Acquires the lease of a leader. Unlike {@link Open}, this mode also watches the node, so that it notices a release
+     * immediately. Only heartbeats write such a node.
+     *
+     * @param expiry continues the observations of a candidate's earlier requests
+     * @param deadline the acquisition fails with CursorFenced if the lease is still held then
+     * @param endedEpoch a lease with this epoch is free, because its leader has resigned or was replaced; 0 for none
+     */
+    record Standby(LeaseExpiry expiry, Deadline deadline, long endedEpoch) implements Mode {}
 
     /** Acquires the cursor immediately if it still has this lease epoch, which then stays unchanged. */
     record Resume(long epoch) implements Mode {}
@@ -48,13 +65,16 @@ final class CursorAcquisition {
     private final ConfirmedTail tail;
     private final LeaseExpiry expiry;
     private final Loop loop;
-    private final Promise<StreamCursor> result;
+    private final Promise<HeldCursor> result;
 
     /** The value of the last write, which may have been applied even if it failed. */
     private @Nullable CursorRecord lastWrite;
 
     private Mode mode;
     private boolean waitLogged;
+
+    /** Completes when the next attempt is due. It is created before an attempt, so that no change is missed. */
+    private Promise<Void> nextPoll;
 
     /**
      * @param holder the holder name to store, which must be unique to this acquisition. After a lost response, only
@@ -73,7 +93,7 @@ final class CursorAcquisition {
             Loop loop) {
         this.tail = tail;
         this.nodes = nodes;
-        this.expiry = new LeaseExpiry(nodes, loop.clock());
+        this.expiry = mode instanceof Standby standby ? standby.expiry() : new LeaseExpiry(nodes, loop.clock());
         this.stream = stream;
         this.name = name;
         this.options = options;
@@ -82,23 +102,31 @@ final class CursorAcquisition {
         this.startOffset = startOffset;
         this.loop = loop;
         this.result = loop.promise();
+        this.nextPoll = loop.promise();
     }
 
     /** Starts the acquisition. Cancelling the returned promise stops it. */
-    Promise<StreamCursor> start() {
+    Promise<HeldCursor> start() {
+        if (mode instanceof Standby) {
+            MetaStore.Watch watch = nodes.watch(stream, name, () -> nextPoll.complete(null), loop);
+            result.whenComplete((cursor, failure) -> watch.close());
+        }
         poll();
         return result;
     }
 
     /** Makes one attempt, retrying while the metadata store fails, and schedules the next if the cursor is held. */
     private void poll() {
+        nextPoll = loop.promise();
         MetadataRetry.change(loop, "acquire cursor '%s'".formatted(name), this::attempt)
                 .onComplete(done -> pollLater(), result::completeExceptionally);
     }
 
     private void pollLater() {
         if (!result.isDone()) {
-            loop.schedule(LeaseExpiry.POLL_INTERVAL.toNanos(), this::poll);
+            Promise<Void> due = nextPoll;
+            loop.schedule(LeaseExpiry.POLL_INTERVAL.toNanos(), () -> due.complete(null));
+            due.thenRun(this::poll);
         }
     }
 
@@ -134,6 +162,15 @@ final class CursorAcquisition {
                 return sameEpoch ? claim(found) : loop.failed(HeldCursor.fenced(name, found.value()));
             }
             boolean free = found.value().getHolder().isEmpty() || options.takeOver() || expiry.observe(found);
+            if (!free && mode instanceof Standby standby) {
+                if (epochOf(found) == standby.endedEpoch()) {
+                    return claim(found);
+                }
+                return standby.deadline().expired(loop.clock())
+                        ? loop.failed(new StreamException.CursorFenced(
+                                "the lease is held by " + found.value().getHolder()))
+                        : loop.completed(null);
+            }
             if (!free && !waitLogged) {
                 waitLogged = true;
                 LOG.info(
@@ -193,6 +230,9 @@ final class CursorAcquisition {
 
     private void hold(CursorRecord record, CursorNodes.Version version) {
         HeldCursor cursor = HeldCursor.start(nodes, stream, name, record, version, tail, loop);
+        if (mode instanceof Standby) {
+            cursor.setHeartbeatsPerLease(LEADER_HEARTBEATS_PER_LEASE);
+        }
         if (result.complete(cursor)) {
             return;
         }

@@ -58,6 +58,7 @@ final class HeldCursor implements StreamCursor {
     private long versionGeneration;
     private boolean holderCheckFailed;
     private Loop.@Nullable Timer heartbeat;
+    private long heartbeatNanos;
 
     private long requestedOffset;
     private boolean writing;
@@ -117,10 +118,21 @@ final class HeldCursor implements StreamCursor {
             Loop loop) {
         HeldCursor cursor = new HeldCursor(nodes, stream, name, written, version, tail, loop);
         tail.trackUntil(cursor.closed);
-        cursor.scheduleHeartbeat(cursor.leaseNanos / 3);
+        cursor.setHeartbeatsPerLease(3);
         // The cursor may have been taken over before the watch was set.
         cursor.holderCheck.trigger();
         return cursor;
+    }
+
+    /** Must be called on the loop. */
+    void setHeartbeatsPerLease(int count) {
+        heartbeatNanos = leaseNanos / count;
+        scheduleHeartbeat(heartbeatNanos);
+    }
+
+    /** Stops renewing the lease without releasing it, because another process continues. Must be called on the loop. */
+    void detach() {
+        stop(null);
     }
 
     @Override
@@ -305,7 +317,7 @@ final class HeldCursor implements StreamCursor {
         if (next.getHolder().isEmpty()) {
             stop(null);
         } else {
-            writeNext(leaseNanos / 3);
+            writeNext(heartbeatNanos);
         }
     }
 

@@ -17,6 +17,8 @@ import io.daybook.namespace.summary.EvictedTimes;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.Gap;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -105,6 +107,17 @@ record NamedStream(
     public CompletableFuture<Long> tail() {
         return lifecycle.callOn(
                 streamLoop(), () -> queryTail(components.readers()::tail).thenApply(Tail::offset));
+    }
+
+    @Override
+    public CompletableFuture<Long> exactTail() {
+        return lifecycle.callOn(
+                streamLoop(), () -> components.readers().exactTail(id).thenApply(Tail::offset));
+    }
+
+    @Override
+    public CompletableFuture<LeaderSession> campaign(LeaderOptions options) {
+        return new StoredElections(components, lifecycle).campaign(this, options);
     }
 
     @Override
@@ -435,7 +448,7 @@ record NamedStream(
                                     : offsetOf(options.start(), false)
                                             .thenCompose(
                                                     offset -> startAfterRestore(metadata, options.start(), offset));
-                    Promise<StreamCursor> acquired = new CursorAcquisition(
+                    Promise<HeldCursor> acquired = new CursorAcquisition(
                                     components.cursors(),
                                     id,
                                     cursorName,

@@ -51,6 +51,8 @@ record NamespaceComponents(
         SystemDirectory system,
         CursorNodes cursors,
         ObservedLeases leases,
+        CursorNodes leaderLeases,
+        ObservedLeases observedLeaders,
         UnplaceableStreams unplaceable,
         RecordDeletion deletion,
         ClusterClock clock,

@@ -47,6 +47,8 @@ final class NamespaceLifecycle {
     private final Set<StreamWriter> writers = ConcurrentHashMap.newKeySet();
     private final Set<StreamCursor> cursors = ConcurrentHashMap.newKeySet();
 
+    private final Set<StreamCursor> leases = ConcurrentHashMap.newKeySet();
+
     /** Readers are referenced weakly, because a reader does not report that it has been closed. */
     private final Set<StreamReader> readers =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -132,8 +134,17 @@ final class NamespaceLifecycle {
 
     /** Tracks a new cursor and returns it. Closes the cursor if the namespace was closed meanwhile. */
     StreamCursor trackCursor(StreamCursor cursor) {
-        cursors.add(cursor);
-        cursor.closed().whenComplete((done, failure) -> cursors.remove(cursor));
+        return track(cursor, cursors);
+    }
+
+    /** Tracks the lease of a leader. Releases it if the namespace was closed meanwhile. */
+    void trackLease(StreamCursor lease) {
+        track(lease, leases);
+    }
+
+    private StreamCursor track(StreamCursor cursor, Set<StreamCursor> open) {
+        open.add(cursor);
+        cursor.closed().whenComplete((done, failure) -> open.remove(cursor));
         if (closed) {
             cursor.close();
         }
@@ -157,6 +168,10 @@ final class NamespaceLifecycle {
             writer.close();
             releases.add(writer.closed());
         }));
+        // A standby would fence the last appends of a leader that released its lease first.
+        CompletableFuture<?> writersClosed = CompletableFuture.allOf(releases.toArray(new CompletableFuture<?>[0]))
+                .handle((done, reportedByWriter) -> true);
+        leases.forEach(lease -> releases.add(writersClosed.thenCompose(done -> lease.release())));
         cursors.forEach(cursor -> releases.add(cursor.release()));
         CompletableFuture<Void> released = CompletableFuture.allOf(releases.toArray(new CompletableFuture<?>[0]));
         Deadline deadline = Deadline.after(mainLoop.clock(), CLOSE_TIMEOUT);

@@ -335,6 +335,8 @@ public final class Namespaces {
                 new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),
                 new ObservedLeases(),
+                CursorNodes.ofLeases(store, layout),
+                new ObservedLeases(),
                 new UnplaceableStreams(store, layout),
                 new RecordDeletion(
                         store, layout, streamNodes, ledgers, config.writer().upkeep(), clusterClock, loop),

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The leases for which a {@link CursorMove} has waited most recently. A retry continues the wait of the earlier
+ * The leases for which a {@link CursorMove} or an {@link Election} has waited most recently. A retry continues the wait of the earlier
  * requests; otherwise a client whose timeout is shorter than the lease would never see it expire.
  *
  * <p>Thread safety: synchronized, because the loops of all streams share the size limit.

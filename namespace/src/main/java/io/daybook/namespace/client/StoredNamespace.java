@@ -3,6 +3,7 @@ package io.daybook.namespace.client;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.namespace.Elections;
 import io.daybook.namespace.MetadataCache;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
@@ -113,6 +114,11 @@ final class StoredNamespace extends ResolvingNamespace {
     @Override
     public LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
         return new NamedStream(components, lifecycle, name, id, nameVersion, null);
+    }
+
+    @Override
+    public Elections elections() {
+        return new StoredElections(components, lifecycle);
     }
 
     @Override

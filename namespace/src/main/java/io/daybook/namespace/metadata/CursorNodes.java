@@ -11,16 +11,30 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Stores cursors as nodes of a {@link MetaStore}, with one parent node per stream. Thread-safe. */
 public final class CursorNodes {
     private final MetaStore store;
-    private final NamespaceLayout layout;
+    private final Function<StreamId, String> parents;
 
     public CursorNodes(MetaStore store, NamespaceLayout layout) {
+        this(store, layout::cursors);
+    }
+
+    private CursorNodes(MetaStore store, Function<StreamId, String> parents) {
         this.store = store;
-        this.layout = layout;
+        this.parents = parents;
+    }
+
+    /** Returns the nodes of the leaders' leases. A lease is a cursor without an offset, in a separate tree. */
+    public static CursorNodes ofLeases(MetaStore store, NamespaceLayout layout) {
+        return new CursorNodes(store, layout::leases);
+    }
+
+    private String path(StreamId stream, StreamName name) {
+        return parents.apply(stream) + "/" + name.escaped();
     }
 
     /**
@@ -48,8 +62,8 @@ public final class CursorNodes {
     /** Reads a cursor; completes with null if it does not exist. */
     public Promise<@Nullable Stored> read(StreamId stream, StreamName name, Loop loop) {
         // The parent is read first. If that read is stale, a write fails and the caller reads again.
-        return store.get(layout.cursors(stream), loop)
-                .thenCompose(parent -> store.getLinearizable(layout.cursor(stream, name), loop)
+        return store.get(parents.apply(stream), loop)
+                .thenCompose(parent -> store.getLinearizable(path(stream, name), loop)
                         .thenApply(node -> node == null
                                 ? null
                                 : new Stored(
@@ -63,17 +77,16 @@ public final class CursorNodes {
 
     /** Creates a cursor. Fails with NODE_EXISTS if it exists. */
     public Promise<Void> create(StreamId stream, StreamName name, CursorRecord record, Loop loop) {
-        return store.ensure(layout.cursors(stream), loop)
-                .thenCompose(
-                        ready -> store.create(layout.cursor(stream, name), record.toByteArray(), Mode.PERSISTENT, loop))
+        return store.ensure(parents.apply(stream), loop)
+                .thenCompose(ready -> store.create(path(stream, name), record.toByteArray(), Mode.PERSISTENT, loop))
                 .thenRun(() -> {});
     }
 
     /** Writes a cursor with compare-and-set, and completes with its new version. */
     public Promise<Version> replace(StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
         List<Op> write = List.of(
-                new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
-                new Op.CheckVersion(layout.cursors(stream), version.parent()));
+                new Op.Set(path(stream, name), record.toByteArray(), version.node()),
+                new Op.CheckVersion(parents.apply(stream), version.parent()));
         return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.parent()));
     }
 
@@ -81,8 +94,8 @@ public final class CursorNodes {
     public Promise<Version> takeOver(
             StreamId stream, StreamName name, CursorRecord record, Version version, Loop loop) {
         List<Op> write = List.of(
-                new Op.Set(layout.cursor(stream, name), record.toByteArray(), version.node()),
-                new Op.Set(layout.cursors(stream), new byte[0], version.parent()));
+                new Op.Set(path(stream, name), record.toByteArray(), version.node()),
+                new Op.Set(parents.apply(stream), new byte[0], version.parent()));
         return store.multi(write, loop).thenApply(done -> new Version(version.node() + 1, version.parent() + 1));
     }
 
@@ -91,25 +104,30 @@ public final class CursorNodes {
      * parent node, so commits do not trigger it.
      */
     public MetaStore.Watch watchHolders(StreamId stream, Runnable changed, Loop loop) {
-        return store.watch(layout.cursors(stream), changed, loop);
+        return store.watch(parents.apply(stream), changed, loop);
+    }
+
+    /** Calls {@code changed} after any write of one cursor. */
+    public MetaStore.Watch watch(StreamId stream, StreamName name, Runnable changed, Loop loop) {
+        return store.watch(path(stream, name), changed, loop);
     }
 
     /** Returns the operations that delete a cursor, as part of a transaction. */
     List<Op> deleteOps(StreamId stream, StreamName name) {
         return List.of(
-                new Op.Delete(layout.cursor(stream, name), MetaStore.ANY_VERSION),
-                new Op.Set(layout.cursors(stream), new byte[0], MetaStore.ANY_VERSION));
+                new Op.Delete(path(stream, name), MetaStore.ANY_VERSION),
+                new Op.Set(parents.apply(stream), new byte[0], MetaStore.ANY_VERSION));
     }
 
     /** Reads all cursors of a stream, including every one that was created before the call. */
     public Promise<TreeMap<String, CursorRecord>> list(StreamId stream, Loop loop) {
         TreeMap<String, CursorRecord> found = new TreeMap<>();
         // Start with a linearizable read. The plain reads that follow then see at least the state that it saw.
-        return store.getLinearizable(layout.cursors(stream), loop)
-                .thenCompose(current -> store.childrenOrEmpty(layout.cursors(stream), loop))
+        return store.getLinearizable(parents.apply(stream), loop)
+                .thenCompose(current -> store.childrenOrEmpty(parents.apply(stream), loop))
                 .thenCompose(nodes -> Async.forEach(loop, nodes, 1, child -> {
                     StreamName name = StreamName.unescape(child);
-                    return store.get(layout.cursor(stream, name), loop).thenAccept(node -> {
+                    return store.get(path(stream, name), loop).thenAccept(node -> {
                         if (node != null) {
                             found.put(name.value(), parse(stream, name, node));
                         }

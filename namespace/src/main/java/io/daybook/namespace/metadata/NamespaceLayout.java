@@ -111,6 +111,11 @@ public record NamespaceLayout(String root) {
         return allCursors() + "/" + bucket(id) + "/" + id;
     }
 
+    /** Returns the parent node of the lease of a stream's elected leader. */
+    public String leases(StreamId id) {
+        return root + "/leases/" + bucket(id) + "/" + id;
+    }
+
     String allCursors() {
         return root + "/cursors";
     }

@@ -483,14 +483,18 @@ public final class Janitor implements AutoCloseable {
                 .thenCompose(done -> maintenance.purgeLedgers(stream, deletedMillis, onFailure));
     }
 
-    /** Deletes the cursors and the metadata of a stream. */
+    /** Deletes the cursors, the lease and the metadata of a stream. */
     private Promise<Void> deleteMetadata(StreamId stream, MetaStore pinned) {
-        String cursors = layout.cursors(stream);
-        return store.childrenOrEmpty(cursors, loop)
-                .thenCompose(names -> Async.forEach(
-                        loop, names, 1, cursor -> deleteIfInTrash(stream, List.of(cursors + "/" + cursor), pinned)))
-                .thenCompose(done -> deleteIfInTrash(stream, List.of(cursors), pinned))
+        return deleteWithChildren(stream, layout.cursors(stream), pinned)
+                .thenCompose(done -> deleteWithChildren(stream, layout.leases(stream), pinned))
                 .thenCompose(done -> deleteWithPages(stream, pinned));
+    }
+
+    private Promise<Void> deleteWithChildren(StreamId stream, String parent, MetaStore pinned) {
+        return store.childrenOrEmpty(parent, loop)
+                .thenCompose(names -> Async.forEach(
+                        loop, names, 1, child -> deleteIfInTrash(stream, List.of(parent + "/" + child), pinned)))
+                .thenCompose(done -> deleteIfInTrash(stream, List.of(parent), pinned));
     }
 
     /** Ends a purge. As long as the trash node exists, the next round resumes the purge. */

@@ -30,6 +30,7 @@ import io.daybook.proxy.proto.FenceRequest;
 import io.daybook.proxy.proto.ForceCloseRequest;
 import io.daybook.proxy.proto.GiveRequest;
 import io.daybook.proxy.proto.LastSequenceRequest;
+import io.daybook.proxy.proto.LeadRequest;
 import io.daybook.proxy.proto.ListProxiesRequest;
 import io.daybook.proxy.proto.ListRequest;
 import io.daybook.proxy.proto.OwnedRequest;
@@ -38,6 +39,7 @@ import io.daybook.proxy.proto.ProxiesGrpc;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.RenameRequest;
+import io.daybook.proxy.proto.RenewRequest;
 import io.daybook.proxy.proto.ResolveRequest;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TailRequest;
@@ -150,6 +152,18 @@ class OperationsMatrixTest {
                 Permission.APPEND,
                 TakeOverRequest.newBuilder().setStream(STREAM).build());
         row(
+                DataGrpc.getLeadMethod(),
+                Permission.APPEND,
+                LeadRequest.newBuilder().setStream(STREAM).build());
+        row(
+                DataGrpc.getRenewMethod(),
+                Permission.APPEND,
+                RenewRequest.newBuilder()
+                        .setStream(STREAM)
+                        .setId(1)
+                        .setLeaderEpoch(1)
+                        .build());
+        row(
                 DataGrpc.getCommandMethod(),
                 Permission.TRUNCATE,
                 CommandRequest.newBuilder()
@@ -228,6 +242,12 @@ class OperationsMatrixTest {
         REQUESTS.put("POST /orders%2Fnone:compact", new Row(Permission.TRUNCATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:seal", new Row(Permission.OWN, false, none));
         REQUESTS.put("GET /orders%2Fnone:txids", new Row(Permission.DESCRIBE, false, none));
+        REQUESTS.put("GET /orders%2Fnone:tail", new Row(Permission.DESCRIBE, false, none));
+        REQUESTS.put("POST /orders%2Fnone:lead", new Row(Permission.APPEND, false, none));
+        REQUESTS.put("POST /orders%2Fnone:renew", new Row(Permission.APPEND, false, none));
+        REQUESTS.put("POST /orders%2Fnone:resign", new Row(Permission.APPEND, false, none));
+        REQUESTS.put("POST /orders%2Fnone:append", new Row(Permission.APPEND, false, none));
+        REQUESTS.put("POST /orders%2Fnone:property", new Row(Permission.CREATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:ticket", new Row(Permission.READ, false, none));
         REQUESTS.put("PATCH /orders%2Fnone", new Row(Permission.CREATE, false, none));
         REQUESTS.put("POST /orders%2Fnone:rename", new Row(Permission.DELETE, false, none));

@@ -34,7 +34,7 @@ final class LeaderRun {
     private final SimRandom random;
     private final SimProxies proxies;
     private final LeaderHistory history = new LeaderHistory();
-    private final List<Replica> replicas = new ArrayList<>();
+    private final List<ReplayingLeader> replicas = new ArrayList<>();
 
     // The processes that cannot reach the metadata store or the bookies.
     private final TreeMap<String, Loops> cutOff = new TreeMap<>();
@@ -54,7 +54,8 @@ final class LeaderRun {
         StreamRef stream =
                 StreamRef.of(STREAM, world.await(verifier.create(STREAM)).id());
         for (String name : List.of("a", "b", "c")) {
-            replicas.add(new Replica(name, sim, Daybook.of(world.process(name)).namespace(), STREAM, history));
+            replicas.add(new ReplayingLeader(
+                    name, sim, Daybook.of(world.process(name)).namespace(), STREAM, history));
         }
         // With a short timeout, most events of a run are pings.
         proxies.failureTimeout(Duration.ofSeconds(random.below(5) == 0 ? 2 : 60));
@@ -73,7 +74,7 @@ final class LeaderRun {
         finish(verifier, stream);
     }
 
-    private void step(Replica replica, String proxy, StreamRef stream) {
+    private void step(ReplayingLeader replica, String proxy, StreamRef stream) {
         switch (random.below(20)) {
             case 0, 1, 2, 3, 4 -> lead(replica, stream, random.below(4) > 0);
             case 5, 6 -> replica.resign();
@@ -105,7 +106,7 @@ final class LeaderRun {
     }
 
     /** @param takesOver false lets a direct writer wait for the stream instead */
-    private void lead(Replica replica, StreamRef stream, boolean takesOver) {
+    private void lead(ReplayingLeader replica, StreamRef stream, boolean takesOver) {
         WriterOptions options =
                 takesOver ? WriterOptions.takingOver().withOrdered(random.flip()) : WriterOptions.ORDERED;
         boolean direct = !takesOver || random.flip();
@@ -145,7 +146,7 @@ final class LeaderRun {
         // Let the last pauses and delayed duplicates end.
         sim.runFor(Duration.ofNanos(OUTAGE_NANOS_MAX));
 
-        Replica last = replicas.get(random.below(replicas.size()));
+        ReplayingLeader last = replicas.get(random.below(replicas.size()));
         int before = last.acknowledged();
         lead(last, stream, true);
         StreamHistory.require(
@@ -163,9 +164,9 @@ final class LeaderRun {
     }
 
     private void awaitResigned() {
-        replicas.forEach(Replica::resign);
+        replicas.forEach(ReplayingLeader::resign);
         StreamHistory.require(
-                sim.runUntil(() -> replicas.stream().noneMatch(Replica::isBusy), SETTLE_TIMEOUT),
+                sim.runUntil(() -> replicas.stream().noneMatch(ReplayingLeader::isBusy), SETTLE_TIMEOUT),
                 "L4",
                 "a request of a replica never got a response");
     }

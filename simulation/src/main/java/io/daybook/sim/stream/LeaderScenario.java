@@ -8,7 +8,7 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** The {@code leaders} scenario: the replicas of a state machine take its log from each other. See {@link LeaderRun}. */
+/** The {@code leaders} scenario: the replicas of a state machine take its log from each other. Half of the seeds are a {@link ReplicaRun}, and the others a {@link LeaderRun}. */
 public final class LeaderScenario implements Scenario {
     @Override
     public String name() {
@@ -30,6 +30,7 @@ public final class LeaderScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("leader mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new LeaderRun(world).run());
+        return ScenarioResult.of(
+                world, options, random.flip() ? () -> new ReplicaRun(world).run() : () -> new LeaderRun(world).run());
     }
 }

@@ -52,21 +52,13 @@ final class ProxiedLeaderLog implements LeaderLog {
     private static <T> CompletableFuture<T> retried(
             SimWorld sim, int attempts, Supplier<CompletableFuture<T>> request) {
         return request.get().exceptionallyCompose(failure -> {
-            if (attempts == 1 || !isRetriable(Futures.cause(failure))) {
+            if (attempts == 1 || !SimProxyClient.isRetriable(Futures.cause(failure))) {
                 return CompletableFuture.failedFuture(failure);
             }
             CompletableFuture<Boolean> backoff = new CompletableFuture<>();
             sim.later(BACKOFF_NANOS, () -> backoff.complete(true));
             return backoff.thenCompose(waited -> retried(sim, attempts - 1, request));
         });
-    }
-
-    private static boolean isRetriable(Throwable failure) {
-        return failure instanceof StreamException known
-                && switch (known.code()) {
-                    case UNAVAILABLE, OWNED, OWNERSHIP_LOST, CLOSED, THROTTLED -> true;
-                    default -> false;
-                };
     }
 
     @Override

@@ -164,6 +164,13 @@ final class SimLedger {
         }
 
         @Override
+        public CompletableFuture<Probe> probe(long firstWantedEntry, boolean quorumSuffices) {
+            // Never reports the ledger as open, so that callers confirm cached metadata with the metadata store.
+            return calls.call(
+                    loop, () -> new Probe(false, !deleted, entries.isEmpty() ? null : entry(entries.size() - 1L)));
+        }
+
+        @Override
         public CompletableFuture<LedgerEntries> read(long first, long last) {
             if (last > confirmed) {
                 Promise<LedgerEntries> refused = loop.promise();

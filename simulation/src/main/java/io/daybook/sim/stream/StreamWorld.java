@@ -80,7 +80,7 @@ final class StreamWorld {
         return open(name, () -> {});
     }
 
-    private CompletableFuture<Namespace> open(String name, Runnable afterWrite) {
+    CompletableFuture<Namespace> open(String name, Runnable afterWrite) {
         SimNode node = sim.node(name);
         Loops loops = loops(name);
         return Namespaces.open(

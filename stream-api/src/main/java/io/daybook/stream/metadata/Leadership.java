@@ -4,6 +4,7 @@ import io.daybook.base.Internal;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterClaim;
+import io.daybook.stream.metadata.proto.ExclusiveRecord;
 import io.daybook.stream.metadata.proto.LeaderRecord;
 import io.daybook.stream.metadata.proto.OwnerRecord;
 import io.daybook.stream.metadata.proto.StreamRecord;
@@ -32,6 +33,81 @@ public final class Leadership {
         return firstEpoch != NONE && leader(stream, false) == firstEpoch;
     }
 
+    /** Returns the epoch in which the current leader of either kind opened the stream, or {@link #NONE}. */
+    public static long current(StreamMetadata stream) {
+        return leader(stream, stream.stored().getLeader().getProxied());
+    }
+
+    /** Returns whether the stream has an exclusive leader, which may have crashed. */
+    public static boolean isExclusive(StreamMetadata stream) {
+        return current(stream) != NONE
+                && current(stream) == stream.stored().getExclusive().getEpoch();
+    }
+
+    /** Returns whether the stream has an exclusive leader that has its own term, and therefore no lease. */
+    public static boolean hasTermLeader(StreamMetadata stream) {
+        return isExclusive(stream) && stream.stored().getExclusive().getLeaseEpoch() == 0;
+    }
+
+    /** Returns the lease epoch of the leader of {@code epoch}; 0 if that is not the latest elected leader. */
+    public static long leaseEpoch(StreamMetadata stream, long epoch) {
+        ExclusiveRecord exclusive = stream.stored().getExclusive();
+        return exclusive.getEpoch() == epoch ? exclusive.getLeaseEpoch() : 0;
+    }
+
+    /** Returns the lease epoch of the latest elected leader if it no longer leads, and otherwise 0. */
+    public static long endedLeaseEpoch(StreamMetadata stream) {
+        return isExclusive(stream) ? 0 : stream.stored().getExclusive().getLeaseEpoch();
+    }
+
+    /**
+     * Throws FenceRejected if the stream has had a higher term than {@code term}.
+     *
+     * @param fence the fencing token in the open segment, which the metadata lacks
+     */
+    public static void checkTerm(StreamMetadata stream, long fence, long term) {
+        long highest = Math.max(
+                Math.max(fence, stream.tail().fence()),
+                stream.stored().getExclusive().getTerm());
+        if (term < highest) {
+            throw new StreamException.FenceRejected(
+                    highest,
+                    "cannot lead stream %s in term %d: it has had a leader of term %d; win a new election first"
+                            .formatted(stream.name(), term, highest));
+        }
+    }
+
+    /** Returns the message for a writer that the exclusive leader of {@code epoch} keeps out. */
+    public static String exclusion(String stream, long epoch) {
+        return "stream %s has leader %d, which excludes other writers until it resigns; write through that leader, become the leader, or take the stream over"
+                .formatted(stream, epoch);
+    }
+
+    /** Returns the metadata without its leader, if that is exclusive. */
+    static StreamMetadata resigned(StreamMetadata stream) {
+        return isExclusive(stream)
+                ? stream.with(next ->
+                        next.stored = next.stored.toBuilder().clearLeader().build())
+                : stream;
+    }
+
+    /**
+     * Ends the exclusive leadership of {@code epoch}, whose writer has stopped without resigning. The epoch is raised so
+     * that a proxy that has acquired the stream meanwhile stops refusing other writers.
+     */
+    public static Mutation resign(long epoch) {
+        return new MaintenanceMutation(
+                "resign",
+                StreamAccess.Operation.UPDATE,
+                stream -> !isExclusive(stream)
+                        || current(stream) != epoch
+                        || stream.state() != StreamMetadata.LifeState.ACTIVE,
+                stream -> stream.with(next -> {
+                    next.epoch = stream.epoch() + 1;
+                    next.owner = null;
+                }));
+    }
+
     /** Returns whether the direct writer of {@code epoch} is still the leader, although it may have lost the ownership. */
     static boolean isStillLeader(StreamMetadata stream, long epoch) {
         long leader = leader(stream, false);
@@ -51,7 +127,7 @@ public final class Leadership {
         long firstEpoch = switch (claim.kind()) {
             case NEW, FOR_CLIENT -> epoch;
             case RESUME -> claim.epoch();
-            case SHARED -> leader(before, before.stored().getLeader().getProxied());
+            case SHARED -> current(before);
         };
         StreamRecord.Builder stored = before.stored().toBuilder()
                 .clearLeader()
@@ -67,7 +143,20 @@ public final class Leadership {
                                     ? before.stored().getLeader().getProxied()
                                     : claim.isProxy());
         }
+        WriterClaim.Exclusive exclusive = claim.exclusive();
+        if (exclusive != null) {
+            stored.setExclusive(ExclusiveRecord.newBuilder()
+                    .setEpoch(epoch)
+                    .setTerm(Math.max(
+                            exclusive.term(), before.stored().getExclusive().getTerm()))
+                    .setLeaseEpoch(exclusive.leaseEpoch()));
+        }
         return stored.build();
+    }
+
+    /** Returns whether the owner is a proxy of a release that knows leaders. */
+    public static boolean isOwnedByProxy(StreamMetadata stream) {
+        return stream.owner() != null && stream.stored().getOwner().getYields();
     }
 
     /** Returns whether a proxy owns the stream, but has not appended to it since its direct leader has lost it. */
@@ -85,7 +174,7 @@ public final class Leadership {
 
     /** Returns whether the owner is a proxy that releases the stream on request. It keeps the stream of a leader. */
     public static boolean ownerYields(StreamMetadata stream) {
-        return stream.owner() != null && stream.stored().getOwner().getYields() && proxiedLeader(stream) == NONE;
+        return isOwnedByProxy(stream) && proxiedLeader(stream) == NONE;
     }
 
     /** Returns how often direct writers have asked the current owner for the stream. */

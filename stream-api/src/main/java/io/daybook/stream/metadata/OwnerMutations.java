@@ -144,13 +144,25 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
      * Releases the ownership of the stream.
      *
      * @param last the end of the open segment, or null if there is none or its end is left to recovery
-     * @param keepUnended true to leave the OPEN and NEXT segments unchanged, so that the next owner recovers them
+     * @param keepUnended true to leave the OPEN and NEXT segments unchanged, so that the next owner recovers them. The
+     *     writer has then failed and may resume, so it stays the leader.
      */
     public Mutation release(@Nullable SegmentEnding last, TailState tail, boolean keepUnended, long nowMillis) {
+        return endingOwnership("release", current -> current.epoch() >= epoch && !isOwner(current), current -> {
+            StreamMetadata closed = keepUnended ? current : withSegmentsClosed(current, last, tail, nowMillis);
+            // A direct leader resigns by closing its writer.
+            return ownedBy(
+                    keepUnended || Leadership.isOwnedByProxy(current) ? closed : Leadership.resigned(closed), null);
+        });
+    }
+
+    /** Releases a stream whose acquisition has failed. An exclusive leader that the claim has made has no writer, and ends. */
+    public Mutation abandonClaim() {
         return endingOwnership(
                 "release",
                 current -> current.epoch() >= epoch && !isOwner(current),
-                current -> ownedBy(keepUnended ? current : withSegmentsClosed(current, last, tail, nowMillis), null));
+                current ->
+                        ownedBy(Leadership.current(current) == epoch ? Leadership.resigned(current) : current, null));
     }
 
     /**

@@ -207,8 +207,8 @@ public final class StreamMetadataHandle {
             StreamMetadata current = found.value();
             boolean done = (ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current);
             // Check the precondition even if the change is already applied, because this process may have lost the
-            // ownership since. The exception is the claim of a stream, the only mutation with doneOnlyIfAmbiguous():
-            // once applied, a claim has raised the epoch, so its own precondition would refuse it.
+            // ownership since. The exception is a mutation with doneOnlyIfAmbiguous(), whose own write was applied:
+            // a claim, for example, has then raised the epoch, so its precondition would refuse it.
             StreamException refusal = done && mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
             if (refusal != null) {
                 return loop.failed(refusal);

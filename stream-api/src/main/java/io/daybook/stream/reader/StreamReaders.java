@@ -122,6 +122,24 @@ public final class StreamReaders {
                 loop, () -> TailQuery.run(new StreamMetadataHandle(store, stream, loop), ledgers, loop, TIMEOUT));
     }
 
+    /** Returns a tail that includes every append that any process had acknowledged before this call. */
+    public Promise<Tail> exactTail(StreamId stream) {
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
+        return isolated(
+                stream,
+                loop,
+                () -> TailQuery.runExact(new StreamMetadataHandle(store, stream, loop), ledgers, loop, TIMEOUT));
+    }
+
+    /** Returns the fencing token in the open segments of a stream, which its metadata lacks; 0 if there is none. */
+    public Promise<Long> openFence(StreamId stream) {
+        IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
+        return isolated(
+                stream,
+                loop,
+                () -> TailQuery.findOpenFence(new StreamMetadataHandle(store, stream, loop), ledgers, loop, TIMEOUT));
+    }
+
     private Promise<Tail> tail(StreamId stream, boolean skipsDeleted) {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         return isolated(

@@ -8,6 +8,7 @@ import io.daybook.base.exec.Retry;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;
+import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
@@ -30,20 +31,23 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the committed tail of a stream by reading from the bookies. The result is a lower bound. The query does not
- * need the stream's owner, and does not fence it.
+ * Finds the committed tail of a stream by reading from the bookies. The result is a lower bound, unless the query is
+ * {@linkplain #runExact exact}. The query does not need the stream's owner, and does not fence it.
  *
  * <p>Thread safety: confined to the stream's loop.
  */
 public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
+
+    private static final Duration CONFIRMATION_WAIT = Duration.ofSeconds(1);
 
     /** How often Unauthorized is retried before the query fails. A bookie may lag in reloading its access rules. */
     private static final int DENIALS_MAX = 5;
@@ -53,18 +57,28 @@ public final class TailQuery {
     private final Loop loop;
     private final Deadline deadline;
     private int denials;
-    private final boolean skipsDeleted;
+    private final Mode mode;
     private final Set<LedgerId> notFound = new TreeSet<>();
     private final Map<Long, Long> openBytes = new TreeMap<>();
     private long lastTxid;
+    private long lastFence;
+
+    private enum Mode {
+        COMMITTED,
+        /** Treats an open segment whose ledger is missing as empty. */
+        SKIPPING_DELETED,
+        EXACT,
+        /** Like SKIPPING_DELETED, and also finds the fencing token of the entries that are not confirmed yet. */
+        FENCE
+    }
 
     private TailQuery(
             StreamMetadataHandle metadataHandle,
             @Nullable LedgerClient ledgers,
             Loop loop,
             Duration timeout,
-            boolean skipsDeleted) {
-        this.skipsDeleted = skipsDeleted;
+            Mode mode) {
+        this.mode = mode;
         this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
         this.loop = loop;
@@ -121,8 +135,23 @@ public final class TailQuery {
             Loop loop,
             Duration timeout,
             boolean skipsDeleted) {
-        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, skipsDeleted);
+        TailQuery query = new TailQuery(
+                metadataHandle, ledgers, loop, timeout, skipsDeleted ? Mode.SKIPPING_DELETED : Mode.COMMITTED);
         return query.retrying(query::query);
+    }
+
+    /** Starts a query whose result includes every append that was acknowledged before this call. */
+    static Promise<Tail> runExact(
+            StreamMetadataHandle metadataHandle, @Nullable LedgerClient ledgers, Loop loop, Duration timeout) {
+        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, Mode.EXACT);
+        return query.retrying(query::query);
+    }
+
+    /** Finds the fencing token of the newest entry in the open segments; 0 if they have none. */
+    static Promise<Long> findOpenFence(
+            StreamMetadataHandle metadataHandle, @Nullable LedgerClient ledgers, Loop loop, Duration timeout) {
+        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, Mode.FENCE);
+        return query.retrying(query::query).thenApply(tail -> query.lastFence);
     }
 
     /**
@@ -136,7 +165,7 @@ public final class TailQuery {
             LedgerClient ledgers,
             Loop loop,
             Duration timeout) {
-        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, false);
+        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, Mode.COMMITTED);
         Iterator<StreamMetadata> first = List.of(fresh).iterator();
         return query.retrying(() -> first.hasNext() ? query.queryFrom(first.next(), cached) : query.query());
     }
@@ -175,6 +204,10 @@ public final class TailQuery {
     private Promise<Tail> query() {
         return metadataHandle.read(deadline).thenCompose(metadata -> {
             StreamAccess.check(metadata, Operation.READ);
+            if (mode == Mode.EXACT) {
+                // A restored stream may lack its newest segments until it has been reconciled.
+                StreamAccess.check(metadata, Operation.USE_BY_NAME);
+            }
             lastTxid = metadata.tail().txid();
             return querySegments(metadata, metadata.unended(), metadata.endOfEnded());
         });
@@ -187,10 +220,10 @@ public final class TailQuery {
         SegmentInfo segment = open.get(0);
         LedgerClient client = Objects.requireNonNull(ledgers, "an open segment needs a ledger client");
         return loop.<LedgerReader>adopt(client.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)))
-                .thenApply(reader -> readLast(metadata, open, end, reader, loop.adopt(reader.readLastAddConfirmed())))
+                .thenApply(reader -> readLast(metadata, open, end, reader, findLastConfirmed(reader)))
                 .recover(LedgerException.NoSuchLedger.class, missing -> {
                     // The first time, the metadata is read again, because the segment may just have been removed.
-                    if (!skipsDeleted || notFound.add(segment.ledger())) {
+                    if (mode == Mode.COMMITTED || mode == Mode.EXACT || notFound.add(segment.ledger())) {
                         throw missing;
                     }
                     LOG.warn(
@@ -201,6 +234,56 @@ public final class TailQuery {
                     return querySegments(metadata, open.subList(1, open.size()), Math.max(end, metadata.head()));
                 })
                 .thenCompose(tail -> tail);
+    }
+
+    private Promise<Long> findLastConfirmed(LedgerReader reader) {
+        return switch (mode) {
+            case COMMITTED, SKIPPING_DELETED -> loop.adopt(reader.readLastAddConfirmed());
+            case EXACT -> awaitAcknowledged(reader);
+            case FENCE ->
+                loop.<LedgerReader.Probe>adopt(reader.probe(0, true)).thenApply(probe -> {
+                    LedgerEntry newest = probe.newest();
+                    if (newest != null) {
+                        try (newest;
+                                RecordBatch batch =
+                                        RecordBatch.parse(newest.payload().retainedSlice())) {
+                            lastFence = Math.max(lastFence, batch.header().fence());
+                        }
+                    }
+                    return reader.lastAddConfirmed();
+                });
+        };
+    }
+
+    /**
+     * Completes with a LAC that includes every entry that was acknowledged before the ledger's metadata was read. Only
+     * the writer knows which of the newest entries those are, so this waits until all of them are confirmed.
+     */
+    private Promise<Long> awaitAcknowledged(LedgerReader reader) {
+        return loop.<LedgerReader.Probe>adopt(reader.probe(0, true)).thenCompose(probe -> {
+            long newest;
+            try (LedgerEntry entry = probe.newest()) {
+                newest = entry == null ? -1 : entry.entryId();
+            }
+            if (reader.closed() || (probe.complete() && newest <= reader.lastAddConfirmed())) {
+                return loop.completed(reader.lastAddConfirmed());
+            }
+            if (!probe.complete()) {
+                return loop.failed(new TimeoutException(
+                        "too few bookies of ledger %s have reported their last entries".formatted(reader.ledger())));
+            }
+            return loop.<LedgerReader.Poll>adopt(reader.poll(newest, CONFIRMATION_WAIT))
+                    .thenCompose(poll -> {
+                        if (poll.entry() != null) {
+                            poll.entry().close();
+                        }
+                        return poll.closed() || poll.lastAddConfirmed() >= newest
+                                ? loop.completed(poll.lastAddConfirmed())
+                                : loop.<Long>failed(
+                                        new TimeoutException(
+                                                "its writer has not confirmed its last appends, and may have crashed; retry when a new writer has recovered the stream"));
+                    });
+        });
     }
 
     /** Reads the last confirmed entry of the first open segment, and continues with the next if that may have begun. */
@@ -220,6 +303,7 @@ public final class TailQuery {
                                         entries.entries().get(0).payload().retainedSlice())) {
                             BatchHeader header = last.header();
                             lastTxid = header.lastTxid();
+                            lastFence = Math.max(lastFence, header.fence());
                             openBytes.put(
                                     open.get(0).seq(), entries.entries().get(0).length());
                             return querySegments(

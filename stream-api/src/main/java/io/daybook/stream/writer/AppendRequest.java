@@ -4,6 +4,7 @@ import io.daybook.base.exec.LoopFuture;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.record.ControlRecord;
@@ -126,5 +127,14 @@ final class AppendRequest extends LoopFuture<AppendResult> {
         firstOffset = offset;
         single = null;
         records = null;
+    }
+
+    /** Returns whether a writer changes the stream with this request. A plain barrier and an operator's seal do not count. */
+    boolean isWritersChange() {
+        return count > 0
+                || options.fence() != AppendOptions.NO_FENCE
+                || (command != null
+                        && command != WriterCommand.Kind.BARRIER
+                        && options.proxied().writerEpoch() != ProxiedRequest.NO_WRITER);
     }
 }

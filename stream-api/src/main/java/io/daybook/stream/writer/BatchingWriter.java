@@ -17,6 +17,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import io.daybook.stream.WriterCommand;
 import io.daybook.stream.WriterOptions;
+import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnedMetadata;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -59,7 +60,7 @@ final class BatchingWriter implements StreamWriter {
     private final SegmentChain chain;
     private final RecordLimits limits;
     private final LeaderGuard leaders;
-    private final OwnerTruncations truncations;
+    private final FencedUpdates fencedUpdates;
     private final boolean applicationTxids;
     private final boolean stopOnRefusal;
     private final boolean ordered;
@@ -121,7 +122,7 @@ final class BatchingWriter implements StreamWriter {
                 env, metadata, tail, () -> !batches.isEmpty(), this::sendWaiting, this::onOutage, this::onEnd);
         this.limits = new RecordLimits(env);
         this.leaders = new LeaderGuard(metadata);
-        this.truncations = new OwnerTruncations(env, truncation);
+        this.fencedUpdates = new FencedUpdates(env, truncation, Leadership.current(metadata));
         this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.inflightMin = env.settings().inflightBatchesMin();
         this.ended = loop.promise();
@@ -215,8 +216,8 @@ final class BatchingWriter implements StreamWriter {
         request.whenComplete((done, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(failure);
-            } else if (command.kind() == WriterCommand.Kind.TRUNCATE) {
-                result.follow(finishTruncation(command, done.firstOffset()));
+            } else if (command.kind().updatesMetadata()) {
+                result.follow(finishUpdate(command, done.firstOffset()));
             } else if (command.kind() == WriterCommand.Kind.SEAL) {
                 result.follow(whenSealed().thenApply(ignored -> done.firstOffset()));
             } else {
@@ -227,12 +228,12 @@ final class BatchingWriter implements StreamWriter {
         return result;
     }
 
-    private Promise<Long> finishTruncation(WriterCommand command, long tail) {
+    private Promise<Long> finishUpdate(WriterCommand command, long tail) {
         // A newer leader may have arrived while the barrier was in flight.
         StreamException replaced = checkGuard(command.guard());
-        Promise<Long> truncated = replaced == null ? truncations.run(command, tail) : loop.failed(replaced);
-        return truncated.whenComplete((done, failure) -> loop.execute(() -> {
-            truncations.onFinished();
+        Promise<Long> updated = replaced == null ? fencedUpdates.run(command, tail) : loop.failed(replaced);
+        return updated.whenComplete((done, failure) -> loop.execute(() -> {
+            fencedUpdates.onFinished();
             pump();
         }));
     }
@@ -613,8 +614,8 @@ final class BatchingWriter implements StreamWriter {
     }
 
     private void startCommand(AppendRequest request) {
-        if (request.command == WriterCommand.Kind.TRUNCATE) {
-            truncations.onAccepted();
+        if (request.command != null && request.command.updatesMetadata()) {
+            fencedUpdates.onAccepted();
         } else if (request.command == WriterCommand.Kind.RESIGN
                 && request.options.proxied().leader()) {
             endLeadership();
@@ -640,14 +641,13 @@ final class BatchingWriter implements StreamWriter {
 
     /** Checks the conditions of a request. In ordered mode, rejects all appends and flushes after a rejected append. */
     private @Nullable StreamException checkInOrder(AppendRequest request) {
-        boolean truncates = request.command == WriterCommand.Kind.TRUNCATE;
+        boolean updates = request.command != null && request.command.updatesMetadata();
         StreamException cause =
-                truncates || (request.count == 0 && request.control == null && (ordered || request.command != null))
+                updates || (request.count == 0 && request.control == null && (ordered || request.command != null))
                         ? stopCause()
                         : null;
         if (cause != null) {
-            return OrderedMode.stopped(
-                    truncates ? "truncate" : request.command == null ? "flush" : "seal", env.name(), cause);
+            return OrderedMode.stopped(request.command == null ? "flush" : request.command.verb(), env.name(), cause);
         }
         if (!ordered || request.count == 0) {
             return checkConditions(request);
@@ -697,11 +697,15 @@ final class BatchingWriter implements StreamWriter {
             }
         }
         StreamException replaced = checkGuard(request.options);
+        if (replaced == null && request.isWritersChange()) {
+            replaced = leaders.exclusion(request.options.proxied(), batches.fence());
+        }
         if (replaced != null) {
             return replaced;
         }
         if (request.options.fence() == AppendOptions.NO_FENCE
                 && request.count > 0
+                && !leaders.isExclusive()
                 && env.config().fenceRequired()) {
             return new StreamException.Invalid(
                     "stream %s requires a fence on every append; set one with AppendOptions.withFence, or with the parameter 'fence' over HTTP and gRPC"
@@ -826,7 +830,7 @@ final class BatchingWriter implements StreamWriter {
                 admitted = true;
             }
         } while (admitted);
-        if (closing && batches.isEmpty() && !queue.hasWaiting() && truncations.isIdle()) {
+        if (closing && batches.isEmpty() && !queue.hasWaiting() && fencedUpdates.isIdle()) {
             if (sealing && !chainClosing && stopCause() != null) {
                 // Leave the stream open, so that the application can resume with the append that failed.
                 sealing = false;
@@ -845,7 +849,7 @@ final class BatchingWriter implements StreamWriter {
 
     private void send() {
         while (!batches.isEmpty()) {
-            if (!chain.canSend() || endingLeadership || truncations.delays(batches.fence())) {
+            if (!chain.canSend() || endingLeadership || fencedUpdates.delays(batches.fence())) {
                 return;
             }
             PendingBatch batch = batches.next(closing || flushing || lingerExpired || chain.inFlight() < inflightMin);
@@ -875,7 +879,7 @@ final class BatchingWriter implements StreamWriter {
         drain();
         // An ordered writer must stop at its first failure, so it gives up. The exception is the ordered writer of a
         // system stream (a name that starts with a dot): no application needs its timeouts, so its requests wait.
-        if (closing || !truncations.isIdle() || (ordered && !env.name().startsWith("."))) {
+        if (closing || !fencedUpdates.isIdle() || (ordered && !env.name().startsWith("."))) {
             chain.giveUp(reason, null);
         } else if (!ordered) {
             timeOutRequests(reason);

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A request of a former leader is rejected.
  *   <li>While there is a leader, a request of a writer that was opened before its takeover is rejected.
+ *   <li>While there is an exclusive leader, all changes by other clients are rejected.
  *   <li>Any other append is accepted, and replaces the leader. A proxy cannot tell whether the leader is alive, and a
  *       leader that has crashed must not block the stream. The same holds for a direct leader that has lost the stream during an outage.
  * </ul>
@@ -23,10 +24,28 @@ final class LeaderGuard {
     private long leaderEpoch;
     private boolean absentLeader;
 
+    // The exclusive leader, which may be this writer or an absent direct one; otherwise Leadership.NONE.
+    private long exclusiveEpoch;
+
     LeaderGuard(StreamMetadata metadata) {
         this.stream = metadata.name();
         this.leaderEpoch = Leadership.proxiedLeader(metadata);
         this.absentLeader = Leadership.hasAbsentLeader(metadata);
+        this.exclusiveEpoch = Leadership.isExclusive(metadata) ? Leadership.current(metadata) : Leadership.NONE;
+    }
+
+    /** Returns whether the stream has an exclusive leader. All appends that are not rejected are then its own. */
+    boolean isExclusive() {
+        return exclusiveEpoch != Leadership.NONE;
+    }
+
+    /** Returns why a change that {@link #refusal} permits must be rejected in favor of an exclusive leader, or null. */
+    @Nullable
+    StreamException exclusion(ProxiedRequest request, long fence) {
+        boolean servesProxyClients = leaderEpoch != Leadership.NONE || absentLeader;
+        return isExclusive() && servesProxyClients && !request.leader()
+                ? new StreamException.FenceRejected(fence, Leadership.exclusion(stream, exclusiveEpoch))
+                : null;
     }
 
     /** Returns why a request must be rejected, or null. {@code fence} is the stream's fencing token. */
@@ -51,6 +70,7 @@ final class LeaderGuard {
     /** Removes the leader, and returns whether there was one. The caller must store that before any later batch. */
     boolean endLeadership() {
         boolean hadLeader = leaderEpoch != Leadership.NONE || absentLeader;
+        exclusiveEpoch = hadLeader ? Leadership.NONE : exclusiveEpoch;
         absentLeader = false;
         leaderEpoch = Leadership.NONE;
         return hadLeader;

@@ -85,9 +85,16 @@ final class OwnerMetadataUpdates {
      * owner, other writers can open the stream only with a takeover.
      */
     static void releaseStream(StreamMetadataHandle store, OwnerMutations owner, Loop loop) {
+        releaseStream(
+                store,
+                owner,
+                owner.release(null, TailState.initial(0), true, loop.clock().millis()),
+                loop);
+    }
+
+    /** Applies {@code release} for as long as the process lives. */
+    static void releaseStream(StreamMetadataHandle store, OwnerMutations owner, Mutation release, Loop loop) {
         Deadline never = Deadline.after(loop.clock(), NO_TIMEOUT);
-        Mutation release =
-                owner.release(null, TailState.initial(0), true, loop.clock().millis());
         Retry.until(
                         loop,
                         never,

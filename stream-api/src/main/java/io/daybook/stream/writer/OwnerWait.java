@@ -123,7 +123,7 @@ final class OwnerWait {
                     "stream %s: the writer of epoch %d was replaced during an outage, and the stream is now at epoch %d; open a new writer, and read the new records before you append"
                             .formatted(metadata.name(), role.epoch(), metadata.epoch()));
         }
-        if (role.kind() == WriterClaim.Kind.FOR_CLIENT && metadata.epoch() != role.epoch()) {
+        if (role.expectsEpoch() && metadata.epoch() != role.epoch()) {
             return Leadership.staleTakeover(metadata.name(), metadata.epoch(), role.epoch());
         }
         return null;
@@ -134,6 +134,7 @@ final class OwnerWait {
         StreamOwner owner = metadata.owner();
         return refusal(metadata) == null
                 && !NameWithdrawal.isMarked(metadata)
+                && !isExcluded(metadata)
                 && (owner == null
                         || displacesOwner(metadata)
                         || context.ownership().hasEnded(owner));
@@ -142,12 +143,27 @@ final class OwnerWait {
     /**
      * Returns whether this writer may take the stream from a live owner. A leader that resumes (see {@link
      * WriterClaim}) displaces only a proxy that has not appended. It cannot wait instead, because the proxy may never
-     * become idle.
+     * become idle. An elected leader displaces proxies and the leader whose lease it has acquired, but not a live direct
+     * writer that takes no part in the election.
      */
     private boolean displacesOwner(StreamMetadata metadata) {
+        WriterClaim.Exclusive exclusive = role.exclusive();
+        if (exclusive != null && exclusive.isElected()) {
+            return Leadership.isOwnedByProxy(metadata) || Leadership.isExclusive(metadata);
+        }
         return role.kind() == WriterClaim.Kind.RESUME
                 ? Leadership.hasAbsentLeader(metadata)
                 : options.mode() == WriterOptions.Mode.TAKE_OVER;
+    }
+
+    /**
+     * Returns whether an exclusive leader keeps this writer out. It does so even without a live owner, because an outage
+     * of the metadata store can end the session of a leader that still runs.
+     */
+    private boolean isExcluded(StreamMetadata metadata) {
+        return role.kind() == WriterClaim.Kind.NEW
+                && options.mode() != WriterOptions.Mode.TAKE_OVER
+                && Leadership.isExclusive(metadata);
     }
 
     /** Polls until the stream is claimable. Each round is a new promise chain, because a standby polls for days. */
@@ -174,6 +190,13 @@ final class OwnerWait {
         if (refusal != null) {
             return loop.failed(refusal);
         }
+        if (isExcluded(metadata)) {
+            return mayWait(metadata)
+                    ? loop.completed(true)
+                    : loop.failed(new StreamException.Owned(
+                            owner == null ? new StreamOwner("", "", 0) : owner,
+                            Leadership.exclusion(metadata.name(), Leadership.current(metadata))));
+        }
         if (owner == null || displacesOwner(metadata)) {
             return loop.completed(false);
         }
@@ -187,8 +210,10 @@ final class OwnerWait {
                     if (!mayWait(metadata)) {
                         throw new StreamException.Owned(
                                 owner,
-                                "stream %s is owned by %s; wait until it is released, or take it over"
-                                        .formatted(metadata.name(), owner));
+                                Leadership.isExclusive(metadata) && !Leadership.isOwnedByProxy(metadata)
+                                        ? Leadership.exclusion(metadata.name(), Leadership.current(metadata))
+                                        : "stream %s is owned by %s; wait until it is released, or take it over"
+                                                .formatted(metadata.name(), owner));
                     }
                     requestRelease(metadata);
                     return true;
@@ -203,7 +228,7 @@ final class OwnerWait {
     }
 
     private boolean mayRequestRelease(StreamMetadata metadata) {
-        return !role.isProxy() && Leadership.ownerYields(metadata);
+        return !role.isProxy() && Leadership.ownerYields(metadata) && !isExcluded(metadata);
     }
 
     /** Asks a proxy for the stream once per poll interval. The proxy ignores a request while the stream is in use. */

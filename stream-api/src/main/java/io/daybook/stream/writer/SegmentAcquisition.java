@@ -320,7 +320,8 @@ final class SegmentAcquisition {
 
     private void release() {
         if (claim != null) {
-            OwnerMetadataUpdates.releaseStream(store, claim.mutations(), loop);
+            OwnerMetadataUpdates.releaseStream(
+                    store, claim.mutations(), claim.mutations().abandonClaim(), loop);
             context.claims().end(claim.mutations().self());
         }
     }

@@ -13,6 +13,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.metadata.Leadership;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.NameWithdrawal;
 import io.daybook.stream.metadata.OwnedMetadata;
@@ -350,7 +351,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /**
      * Stops the idle writer of a proxy after a takeover, so that its next append is redirected instead of having an
-     * unknown outcome. Otherwise rolls the segment if a compaction or archiving of its records has been requested.
+     * unknown outcome. An idle exclusive leader stops too, so that it learns of its successor. Otherwise rolls the segment if a compaction or archiving of its records has been requested.
      */
     private void onMetadataRead(StreamMetadata latest) {
         env.binding().isLost(latest);
@@ -358,7 +359,7 @@ final class SegmentChain implements OwnerLease.Listener {
         if (idle
                 && !closing
                 && latest.epoch() > env.mutations().epoch()
-                && NameWithdrawal.isOwnedByProxy(knownMetadata())
+                && (NameWithdrawal.isOwnedByProxy(knownMetadata()) || Leadership.isExclusive(knownMetadata()))
                 && MetadataRollback.between(knownMetadata(), latest) == null) {
             onRefused(Objects.requireNonNull(env.mutations().ownerRefusal(latest)));
         } else if (current != null

@@ -42,6 +42,10 @@ class ContractCoverageTest {
     private static final Set<String> INHERITED = Set.of(
             "Namespace.createIfMissing(String)",
             "Namespace.createIfMissing(String, StreamConfig)",
+            "Namespace.createIfMissing(String, UnaryOperator)",
+            "Namespace.lead(String)",
+            "Namespace.lead(String, LeaderOptions)",
+            "StreamWriter.setProperty(String, String)",
             "Namespace.seal(String)",
             "Namespace.txids(String)",
             "StreamWriter.truncate(long)",

@@ -2,11 +2,15 @@ package io.daybook.proxy.client;
 
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.StreamName;
+import io.daybook.proxy.proto.LeadResponse;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
@@ -31,6 +35,7 @@ final class OpenHandles {
     private final Set<ProxyWriter> writers = new HashSet<>();
     private final Set<ProxyReader> readers = new HashSet<>();
     private final Set<ProxyCursor> cursors = new HashSet<>();
+    private final Set<CompletableFuture<?>> elections = new HashSet<>();
 
     OpenHandles(ProxyPool pool, IdleProducers idleProducers, ClientMemory memory) {
         this.memory = memory;
@@ -59,7 +64,21 @@ final class OpenHandles {
                 .thenApply(leader -> newWriter(info, options, leader.getEpoch(), leader.getTail()));
     }
 
-    private StreamWriter newWriter(StreamInfo info, WriterOptions options, long epoch, long tail) {
+    /** Makes this client the leader. Gives up when {@code caller} completes, or this client is closed. */
+    CompletableFuture<LeaderSession> campaign(StreamInfo info, LeaderOptions options, CompletableFuture<?> caller) {
+        StreamCalls stream = new StreamCalls(pool, info.id(), info.name());
+        CompletableFuture<LeadResponse> elected = new ProxyElection(stream, options, info.epoch()).start();
+        elections.add(elected);
+        elected.whenComplete((leader, failure) -> pool.loop().post(() -> elections.remove(elected)));
+        caller.whenComplete((session, failure) -> elected.cancel(false));
+        return elected.thenApply(leader -> {
+            ProxyWriter writer = newWriter(info, LeaderSession.WRITER_OPTIONS, leader.getEpoch(), leader.getTail());
+            ProxyLease lease = new ProxyLease(stream, leader);
+            return new LeaderSession(writer, lease.start(), lease::stop, writer::ensureResigned);
+        });
+    }
+
+    private ProxyWriter newWriter(StreamInfo info, WriterOptions options, long epoch, long tail) {
         ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options, epoch, tail);
         writers.add(writer);
         writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
@@ -91,6 +110,7 @@ final class OpenHandles {
     /** Closes all handles. Completes when earlier appends and commits are stored and the cursors are released. */
     CompletableFuture<Void> close() {
         readers.forEach(ProxyReader::close);
+        elections.forEach(election -> election.completeExceptionally(ProxyClientLoop.closedFailure(Outcome.UNKNOWN)));
         List<CompletableFuture<Void>> ending = new ArrayList<>();
         writers.forEach(writer -> ending.add(writer.close()));
         cursors.forEach(cursor -> ending.add(cursor.release()));

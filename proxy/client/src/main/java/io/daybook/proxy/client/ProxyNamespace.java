@@ -22,6 +22,8 @@ import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.MissingStream;
 import io.daybook.stream.ReaderOptions;
@@ -401,6 +403,19 @@ public final class ProxyNamespace extends ResolvingNamespace {
                         .thenCompose(
                                 info -> openHandle(caller, info.id(), open -> open.openWriter(info, options, claim))),
                 StreamWriter::close);
+    }
+
+    /** Makes this client the leader of a stream. Cancelling the future ends the wait. */
+    CompletableFuture<LeaderSession> campaign(StreamCalls stream, LeaderOptions options) {
+        CompletableFuture<LeaderSession> ended = new CompletableFuture<>();
+        CompletableFuture<LeaderSession> session = call(
+                stream.pool(),
+                () -> stream.describe()
+                        .thenCompose(info ->
+                                openHandle(stream.pool(), info.id(), open -> open.campaign(info, options, ended))),
+                LeaderSession::close);
+        session.whenComplete((won, failure) -> ended.cancel(false));
+        return session;
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.daybook.proxy.client;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
+import io.daybook.stream.LeaderSession;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -51,6 +53,16 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options, WriterClaim claim) {
         return namespace.openWriter(calls.pool(), calls::describe, options, claim);
+    }
+
+    @Override
+    public CompletableFuture<Long> exactTail() {
+        return namespace.call(id(), calls::exactTail);
+    }
+
+    @Override
+    public CompletableFuture<LeaderSession> campaign(LeaderOptions options) {
+        return namespace.campaign(calls, options);
     }
 
     @Override

@@ -69,10 +69,10 @@ final class ProxyWriter implements StreamWriter {
     private final List<Promise<Void>> awaitingSpace = new ArrayList<>();
     private final ArrayDeque<Flush> flushes = new ArrayDeque<>();
 
-    /** Operations that wait because an earlier fence request is still in flight. */
-    private final ArrayDeque<Runnable> behindFence = new ArrayDeque<>();
+    /** Operations that wait because an earlier fence or property change is still in flight. */
+    private final ArrayDeque<Runnable> heldBack = new ArrayDeque<>();
 
-    private boolean fencing;
+    private boolean holdingBack;
     private long acceptedAppends;
     private long finishedAppends;
     private long pendingRecords;
@@ -86,6 +86,8 @@ final class ProxyWriter implements StreamWriter {
     private AppendOptions sealGuard = AppendOptions.DEFAULT;
 
     private boolean stopped;
+
+    private boolean resigned;
 
     /** The commands that have been sent and have no response. */
     private int commands;
@@ -225,8 +227,8 @@ final class ProxyWriter implements StreamWriter {
     /** Runs {@code operation} on the loop, after all operations that were submitted earlier. */
     private void inOrder(Runnable operation) {
         loop.post(() -> {
-            if (fencing) {
-                behindFence.add(operation);
+            if (holdingBack) {
+                heldBack.add(operation);
             } else {
                 operation.run();
             }
@@ -293,6 +295,9 @@ final class ProxyWriter implements StreamWriter {
             return CompletableFuture.failedFuture(new StreamException.Invalid(
                     "cannot truncate stream %s to the negative offset %d".formatted(stream.name(), command.offset())));
         }
+        if (command.kind() == WriterCommand.Kind.SET_PROPERTY) {
+            return alone(() -> unlessStopped(command.kind().verb(), () -> send(command)));
+        }
         return afterAppends(() -> command.kind() == WriterCommand.Kind.TRUNCATE
                 ? unlessStopped("truncate", () -> send(command))
                 : send(command));
@@ -327,31 +332,31 @@ final class ProxyWriter implements StreamWriter {
         return afterAppends(() -> identity.leader() ? send(barrierWith(AppendOptions.NO_FENCE)) : stream.barrier());
     }
 
-    /**
-     * Raises the fence. The fence is sent in a separate gRPC call, so later appends are held back until it completes;
-     * otherwise they could overtake it.
-     */
     @Override
     public CompletableFuture<Long> fence(long value) {
         if (value < 0) {
             return CompletableFuture.failedFuture(
                     new StreamException.Invalid("a fence is 0 or more, not %d".formatted(value)));
         }
+        return alone(() -> identity.leader() ? send(barrierWith(value)) : stream.fence(value));
+    }
+
+    /** Runs a separate gRPC call after the earlier appends, and holds later operations back so that none overtakes it. */
+    private CompletableFuture<Long> alone(Supplier<CompletableFuture<Long>> operation) {
         Promise<Long> result = loop.promise();
         inOrder(() -> {
-            fencing = true;
-            CompletableFuture<Long> fenced =
-                    whenFlushed(() -> identity.leader() ? send(barrierWith(value)) : stream.fence(value));
-            result.follow(fenced);
-            fenced.whenComplete((tail, failure) -> loop.post(this::endFencing));
+            holdingBack = true;
+            CompletableFuture<Long> done = whenFlushed(operation);
+            result.follow(done);
+            done.whenComplete((tail, failure) -> loop.post(this::runHeldBack));
         });
         return result;
     }
 
-    private void endFencing() {
-        fencing = false;
-        while (!fencing && !behindFence.isEmpty()) {
-            behindFence.remove().run();
+    private void runHeldBack() {
+        holdingBack = false;
+        while (!holdingBack && !heldBack.isEmpty()) {
+            heldBack.remove().run();
         }
     }
 
@@ -515,14 +520,33 @@ final class ProxyWriter implements StreamWriter {
             return;
         }
         stream.resign(identity).whenComplete((done, failure) -> {
+            resigned = failure == null;
             if (failure != null) {
-                // The leadership also ends with the next takeover, or the first append of a new writer.
+                // An exclusive leader tries again, and the first append of a new writer replaces any other.
                 LOG.debug(
                         "stream={} was not released by its leader: {}",
                         stream.name(),
                         Failures.from(failure).getMessage());
             }
             ended.complete(null);
+        });
+    }
+
+    /** Resigns with retries, unless closing this writer has done that. May be called from any thread. */
+    void ensureResigned() {
+        loop.post(() -> {
+            if (!resigned) {
+                resigned = true;
+                stream.execute(WriterCommand.of(WriterCommand.Kind.RESIGN, AppendOptions.DEFAULT.withProxied(identity)))
+                        .whenComplete((tail, thrown) -> {
+                            if (thrown != null && !Failures.from(thrown).endsWriter()) {
+                                LOG.warn(
+                                        "stream={} refuses other writers until it has a new leader, because this one cannot resign: {}",
+                                        stream.name(),
+                                        Failures.from(thrown).getMessage());
+                            }
+                        });
+            }
         });
     }
 

@@ -123,6 +123,9 @@ final class RetriedCall<T> {
     }
 
     private void onFailure(ProxyConnection proxy, Throwable thrown) {
+        if (result.isCancelled()) {
+            return;
+        }
         StreamException failure = Failures.from(thrown);
         if (pool.isClosed()) {
             result.completeExceptionally(ProxyClientLoop.closedFailure(Outcome.UNKNOWN));

@@ -136,11 +136,16 @@ final class StreamCalls {
 
     /** Returns the tail that readers can reach, without involving the stream's owner. */
     CompletableFuture<Long> committedTail() {
-        return tail(true).thenApply(TailResponse::getTail);
+        return tail(TailRequest.newBuilder().setCommitted(true)).thenApply(TailResponse::getTail);
+    }
+
+    /** A proxy of an earlier release ignores the request's field, and asks the owner, whose tail is exact too. */
+    CompletableFuture<Long> exactTail() {
+        return tail(TailRequest.newBuilder().setExact(true)).thenApply(TailResponse::getTail);
     }
 
     CompletableFuture<Long> barrier() {
-        return tail(false).thenApply(end -> {
+        return tail(TailRequest.newBuilder()).thenApply(end -> {
             if (end.getSealed()) {
                 throw new StreamException.SealedStream(
                         "stream %s is sealed at offset %d".formatted(name, end.getTail()));
@@ -149,8 +154,8 @@ final class StreamCalls {
         });
     }
 
-    private CompletableFuture<TailResponse> tail(boolean committed) {
-        TailRequest.Builder request = TailRequest.newBuilder().setId(id.value()).setCommitted(committed);
+    private CompletableFuture<TailResponse> tail(TailRequest.Builder request) {
+        request.setId(id.value());
         return send(
                 (proxy, response) -> proxy.data().tail(request.setStream(name).build(), response));
     }

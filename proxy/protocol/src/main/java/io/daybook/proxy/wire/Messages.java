@@ -20,6 +20,7 @@ import io.daybook.proxy.proto.Header;
 import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.Producer;
 import io.daybook.proxy.proto.Properties;
+import io.daybook.proxy.proto.Property;
 import io.daybook.proxy.proto.Proxy;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
@@ -352,6 +353,13 @@ public final class Messages {
         CommandRequest.Builder request = CommandRequest.newBuilder()
                 .setKind(CommandRequest.Kind.valueOf(command.kind().name()))
                 .setOffset(command.offset());
+        WriterCommand.Property property = command.property();
+        if (property != null) {
+            request.getPropertyBuilder().setKey(property.key()).setSequence(property.sequence());
+            if (property.value() != null) {
+                request.getPropertyBuilder().setValue(property.value());
+            }
+        }
         AppendOptions guard = command.guard();
         if (guard.fence() != AppendOptions.NO_FENCE) {
             request.setFence(guard.fence());
@@ -367,7 +375,7 @@ public final class Messages {
     public static WriterCommand command(CommandRequest request) {
         if (request.getKind() == CommandRequest.Kind.UNRECOGNIZED) {
             throw new StreamException.Invalid(
-                    "kind must be BARRIER, TRUNCATE, SEAL or RESIGN, not " + request.getKindValue());
+                    "kind must be BARRIER, TRUNCATE, SEAL, RESIGN or SET_PROPERTY, not " + request.getKindValue());
         }
         if (request.getKind() != CommandRequest.Kind.TRUNCATE && request.getOffset() != 0) {
             throw new StreamException.Invalid("offset applies only to the kind TRUNCATE");
@@ -375,6 +383,18 @@ public final class Messages {
         AppendOptions guard = AppendOptions.DEFAULT
                 .withFence(request.hasFence() ? unsigned("fence", request.getFence()) : AppendOptions.NO_FENCE)
                 .withProxied(writer(request.hasWriterEpoch(), request.getWriterEpoch(), request.getLeaderEpoch()));
+        if (request.hasProperty() != (request.getKind() == CommandRequest.Kind.SET_PROPERTY)) {
+            throw new StreamException.Invalid("set property if the kind is SET_PROPERTY, and only then");
+        }
+        if (request.hasProperty()) {
+            Property property = request.getProperty();
+            return WriterCommand.of(
+                    new WriterCommand.Property(
+                            property.getKey(),
+                            property.hasValue() ? property.getValue() : null,
+                            unsigned("sequence", property.getSequence())),
+                    guard);
+        }
         return new WriterCommand(
                 WriterCommand.Kind.valueOf(request.getKind().name()), unsigned("offset", request.getOffset()), guard);
     }

@@ -7,8 +7,12 @@ import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.LastSequenceRequest;
 import io.daybook.proxy.proto.LastSequenceResponse;
+import io.daybook.proxy.proto.LeadRequest;
+import io.daybook.proxy.proto.LeadResponse;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
+import io.daybook.proxy.proto.RenewRequest;
+import io.daybook.proxy.proto.RenewResponse;
 import io.daybook.proxy.proto.ResolveRequest;
 import io.daybook.proxy.proto.ResolveResponse;
 import io.daybook.proxy.proto.StreamRequest;
@@ -18,12 +22,14 @@ import io.daybook.proxy.proto.TakeOverRequest;
 import io.daybook.proxy.proto.TakeOverResponse;
 import io.daybook.proxy.proto.TxidsResponse;
 import io.daybook.proxy.service.Action;
+import io.daybook.proxy.service.LeaderOperations.Candidacy;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.PositionToken;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.grpc.stub.StreamObserver;
 
@@ -83,9 +89,18 @@ final class DataService extends DataGrpc.DataImplBase {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         CallResults.unary(
                 client,
-                (service, caller) -> request.getCommitted()
-                        ? service.reads().committedTail(caller, stream)
-                        : service.writes().tail(caller.forwarded(request.getHops(), ""), stream),
+                (service, caller) -> {
+                    if (request.getExact() && request.getCommitted()) {
+                        throw new StreamException.Invalid(
+                                "a tail is either exact or committed; set only one of the two");
+                    }
+                    if (request.getExact()) {
+                        return service.reads().exactTail(caller, stream);
+                    }
+                    return request.getCommitted()
+                            ? service.reads().committedTail(caller, stream)
+                            : service.writes().tail(caller.forwarded(request.getHops(), ""), stream);
+                },
                 end -> TailResponse.newBuilder()
                         .setTail(end.tail())
                         .setHead(end.head().orElse(0))
@@ -137,6 +152,41 @@ final class DataService extends DataGrpc.DataImplBase {
                         .setEpoch(takeover.epoch())
                         .setTail(takeover.tail())
                         .build());
+    }
+
+    @Override
+    public void lead(LeadRequest request, StreamObserver<LeadResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        OpenCall<?, ?> call = OpenCall.current();
+        CallResults.unary(
+                client,
+                (service, caller) -> {
+                    Candidacy candidacy = Requests.candidacy(request);
+                    Deadlines.replaceDefault(call.context(), ServiceLimits.readTimeout(candidacy.waitMax()));
+                    return service.leaders().lead(caller, stream, candidacy);
+                },
+                elected -> LeadResponse.newBuilder()
+                        .setId(elected.stream().value())
+                        .setEpoch(elected.leader().epoch())
+                        .setTail(elected.leader().tail())
+                        .setLeaseMs(Requests.candidacy(request).lease().toMillis())
+                        .build());
+    }
+
+    @Override
+    public void renew(RenewRequest request, StreamObserver<RenewResponse> client) {
+        StreamRef stream = Requests.stream(request.getStream(), request.getId());
+        CallResults.unary(
+                client,
+                (service, caller) -> {
+                    if (request.getLeaderEpoch() == 0 || request.getId() == 0) {
+                        throw new StreamException.Invalid(
+                                "id or leader_epoch is missing; send the id and the epoch that Lead returned");
+                    }
+                    return service.leaders()
+                            .renew(caller, stream, Messages.unsigned("leader_epoch", request.getLeaderEpoch()));
+                },
+                renewed -> RenewResponse.getDefaultInstance());
     }
 
     @Override

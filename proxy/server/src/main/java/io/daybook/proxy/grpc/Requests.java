@@ -8,10 +8,12 @@ import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.CursorRequest;
 import io.daybook.proxy.proto.LastSequenceRequest;
+import io.daybook.proxy.proto.LeadRequest;
 import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.TruncateRequest;
 import io.daybook.proxy.service.FollowQuery;
+import io.daybook.proxy.service.LeaderOperations.Candidacy;
 import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamRef;
@@ -27,6 +29,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.TxidMode;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -247,5 +250,21 @@ final class Requests {
         }
         throw new StreamException.Invalid(
                 "%s must be one of %s, not '%s'".formatted(field, Arrays.toString(constants), name));
+    }
+
+    static Candidacy candidacy(LeadRequest request) {
+        return Candidacy.of(
+                request.hasTerm()
+                        ? OptionalLong.of(Messages.unsigned("term", request.getTerm()))
+                        : OptionalLong.empty(),
+                request.getLeaseMs() == 0
+                        ? Optional.empty()
+                        : Optional.of(Duration.ofMillis(Messages.unsigned("lease_ms", request.getLeaseMs()))),
+                request.hasWaitMs()
+                        ? Optional.of(Duration.ofMillis(Integer.toUnsignedLong(request.getWaitMs())))
+                        : Optional.empty(),
+                request.hasExpectedEpoch()
+                        ? OptionalLong.of(Messages.unsigned("expected_epoch", request.getExpectedEpoch()))
+                        : OptionalLong.empty());
     }
 }

@@ -27,8 +27,11 @@ record Exchange(
         return Objects.requireNonNull(target.stream());
     }
 
-    /** Returns the stream in the path, pinned to the query parameter {@code id} if there is one. */
+    /** Returns the stream in the path, pinned to the query parameter {@code leader} or {@code id} if there is one. */
     StreamRef stream() {
+        if (query.has(Parameter.LEADER)) {
+            return StreamRef.of(streamName(), LeaderToken.of(query).stream());
+        }
         String id = query.get(Parameter.ID);
         try {
             return id == null ? StreamRef.named(streamName()) : StreamRef.of(streamName(), StreamId.parse(id));

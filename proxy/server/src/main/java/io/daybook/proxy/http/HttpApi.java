@@ -14,6 +14,7 @@ import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestCallers;
 import io.daybook.proxy.transport.RequestMemory;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.netty.util.AttributeKey;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,7 @@ public final class HttpApi implements HttpService {
     private final StreamHandlers streams;
     private final RecordHandlers records;
     private final CursorHandlers cursors;
+    private final LeaderHandlers leaders;
 
     /**
      * Creates the adapter for one port.
@@ -39,6 +41,7 @@ public final class HttpApi implements HttpService {
         this.authenticator = authenticator;
         this.streams = new StreamHandlers(service);
         this.records = new RecordHandlers(service);
+        this.leaders = new LeaderHandlers(service);
         this.cursors = new CursorHandlers(service.cursors());
     }
 
@@ -158,7 +161,14 @@ public final class HttpApi implements HttpService {
             case SEAL_STREAM -> streams.seal(exchange);
             case READ_TXIDS -> streams.txids(exchange);
             case RENAME_STREAM -> streams.rename(exchange, body);
-            case APPEND_RECORDS -> records.append(exchange, body);
+            case READ_TAIL -> records.tail(exchange);
+            case LEAD_STREAM -> leaders.lead(exchange);
+            case RENEW_LEASE -> leaders.renew(exchange);
+            case RESIGN -> leaders.resign(exchange);
+            case SET_PROPERTY -> leaders.setProperty(exchange, body);
+            case APPEND_AS_LEADER ->
+                records.append(exchange, body, LeaderHandlers.guard(exchange).proxied());
+            case APPEND_RECORDS -> records.append(exchange, body, ProxiedRequest.NONE);
             case READ_RECORDS -> records.read(exchange);
             case READ_RECORD -> records.readOne(exchange);
             case CREATE_TICKET -> records.ticket(exchange);

@@ -23,7 +23,10 @@ public enum Parameter {
     EPOCH("epoch"),
     SEQUENCE("sequence"),
     KEY("key"),
-    TXID("txid");
+    TXID("txid"),
+    LEADER("leader"),
+    TERM("term"),
+    LEASE("lease");
 
     private final String queryName;
 

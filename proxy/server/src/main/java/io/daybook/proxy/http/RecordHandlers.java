@@ -20,6 +20,7 @@ import io.daybook.proxy.transport.Responses;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -64,13 +65,17 @@ final class RecordHandlers {
                 }));
     }
 
-    CompletableFuture<HttpResponse> append(Exchange exchange, byte[] body) {
+    CompletableFuture<HttpResponse> append(Exchange exchange, byte[] body, ProxiedRequest writer) {
         AppendBody append = AppendBody.parse(exchange.requestType(), body, exchange.query());
         RequestMemory.add(
                 exchange.context(),
                 (long) RECORD_OBJECT_BYTES * append.records().size());
-        CompletableFuture<Appended> written =
-                service.writes().append(exchange.caller(), exchange.stream(), append.records(), append.options());
+        CompletableFuture<Appended> written = service.writes()
+                .append(
+                        exchange.caller(),
+                        exchange.stream(),
+                        append.records(),
+                        append.options().withProxied(writer));
         ProducerSequence producer = append.options().producer();
         return (producer == null ? written : ErrorAdvice.forProducer(written, append.producerName(), producer))
                 .thenApply(RecordHandlers::appended);
@@ -89,6 +94,15 @@ final class RecordHandlers {
             }
             out.writeEndObject();
         });
+    }
+
+    CompletableFuture<HttpResponse> tail(Exchange exchange) {
+        return exchange.cancellable(service.reads().exactTail(exchange.caller(), exchange.stream()))
+                .thenApply(end -> JsonResponses.ok(out -> {
+                    out.writeStartObject();
+                    JsonBytes.writeLong(out, "tail", end.tail());
+                    out.writeEndObject();
+                }));
     }
 
     CompletableFuture<HttpResponse> read(Exchange exchange) {

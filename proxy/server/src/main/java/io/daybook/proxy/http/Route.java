@@ -18,6 +18,8 @@ import static io.daybook.proxy.http.Parameter.ID;
 import static io.daybook.proxy.http.Parameter.KEY;
 import static io.daybook.proxy.http.Parameter.LAST;
 import static io.daybook.proxy.http.Parameter.LAST_EVENT_ID;
+import static io.daybook.proxy.http.Parameter.LEADER;
+import static io.daybook.proxy.http.Parameter.LEASE;
 import static io.daybook.proxy.http.Parameter.LIMIT;
 import static io.daybook.proxy.http.Parameter.MIN_OFFSET;
 import static io.daybook.proxy.http.Parameter.PREFIX;
@@ -25,6 +27,7 @@ import static io.daybook.proxy.http.Parameter.PRODUCER;
 import static io.daybook.proxy.http.Parameter.SEQUENCE;
 import static io.daybook.proxy.http.Parameter.SINCE;
 import static io.daybook.proxy.http.Parameter.SKIP;
+import static io.daybook.proxy.http.Parameter.TERM;
 import static io.daybook.proxy.http.Parameter.TICKET;
 import static io.daybook.proxy.http.Parameter.TXID;
 import static io.daybook.proxy.http.Parameter.WAIT;
@@ -60,15 +63,50 @@ public enum Route {
             "/v1/streams/{stream}:truncate",
             "truncate",
             Action.TRUNCATE,
-            List.of(ID, FENCE),
+            List.of(ID, FENCE, LEADER),
             List.of(JSON),
             List.of(JSON)),
     COMPACT_STREAM(
             "POST", "/v1/streams/{stream}:compact", "compact", Action.COMPACT, List.of(ID), List.of(), List.of(JSON)),
-    SEAL_STREAM("POST", "/v1/streams/{stream}:seal", "seal", Action.SEAL, List.of(ID, FENCE), List.of(), List.of(JSON)),
+    SEAL_STREAM(
+            "POST",
+            "/v1/streams/{stream}:seal",
+            "seal",
+            Action.SEAL,
+            List.of(ID, FENCE, LEADER),
+            List.of(),
+            List.of(JSON)),
     RENAME_STREAM(
             "POST", "/v1/streams/{stream}:rename", "rename", Action.RENAME, List.of(ID), List.of(JSON), List.of(JSON)),
     READ_TXIDS("GET", "/v1/streams/{stream}:txids", "txids", Action.DESCRIBE, List.of(ID), List.of(), List.of(JSON)),
+    READ_TAIL("GET", "/v1/streams/{stream}:tail", "tail", Action.TAIL, List.of(ID), List.of(), List.of(JSON)),
+    LEAD_STREAM(
+            "POST",
+            "/v1/streams/{stream}:lead",
+            "lead",
+            Action.TAKE_OVER,
+            List.of(ID, TERM, LEASE, WAIT),
+            List.of(),
+            List.of(JSON)),
+    RENEW_LEASE("POST", "/v1/streams/{stream}:renew", "renew", Action.FENCE, List.of(ID, LEADER), List.of(), List.of()),
+    RESIGN("POST", "/v1/streams/{stream}:resign", "resign", Action.FENCE, List.of(ID, LEADER), List.of(), List.of()),
+    SET_PROPERTY(
+            "POST",
+            "/v1/streams/{stream}:property",
+            "property",
+            Action.CONFIGURE,
+            List.of(ID, LEADER, SEQUENCE),
+            List.of(JSON),
+            List.of()),
+    /** A separate path, because earlier proxies would ignore the parameter {@code leader} of {@link #APPEND_RECORDS}. */
+    APPEND_AS_LEADER(
+            "POST",
+            "/v1/streams/{stream}:append",
+            "append",
+            Action.APPEND,
+            List.of(ID, LEADER, EXPECTED_OFFSET, PRODUCER, EPOCH, SEQUENCE, KEY, TXID),
+            List.of(JSON, NDJSON, TEXT, BINARY),
+            List.of(JSON)),
     APPEND_RECORDS(
             "POST",
             "/v1/streams/{stream}/records",

@@ -86,7 +86,7 @@ final class StreamHandlers {
 
     CompletableFuture<HttpResponse> truncate(Exchange exchange, byte[] body) {
         StartPosition before = StartPosition.offset(JsonInput.parse(body, StreamHandlers::readBefore));
-        CompletableFuture<StreamInfo> truncated = exchange.query().has(Parameter.FENCE)
+        CompletableFuture<StreamInfo> truncated = isGuarded(exchange)
                 ? service.writes()
                         .truncate(
                                 exchange.caller(),
@@ -105,8 +105,14 @@ final class StreamHandlers {
                 .thenApply(StreamHandlers::describeResponse);
     }
 
+    private static boolean isGuarded(Exchange exchange) {
+        return exchange.query().has(Parameter.FENCE) || exchange.query().has(Parameter.LEADER);
+    }
+
     private static AppendOptions guard(Exchange exchange) {
-        return AppendOptions.DEFAULT.withFence(exchange.query().integer(Parameter.FENCE, AppendOptions.NO_FENCE));
+        AppendOptions writer =
+                exchange.query().has(Parameter.LEADER) ? LeaderHandlers.guard(exchange) : AppendOptions.DEFAULT;
+        return writer.withFence(exchange.query().integer(Parameter.FENCE, AppendOptions.NO_FENCE));
     }
 
     CompletableFuture<HttpResponse> txids(Exchange exchange) {
@@ -128,7 +134,7 @@ final class StreamHandlers {
     }
 
     CompletableFuture<HttpResponse> seal(Exchange exchange) {
-        CompletableFuture<StreamInfo> sealed = exchange.query().has(Parameter.FENCE)
+        CompletableFuture<StreamInfo> sealed = isGuarded(exchange)
                 ? service.writes().seal(exchange.caller(), exchange.stream(), guard(exchange))
                 : service.writes().seal(exchange.caller(), exchange.stream());
         return sealed.thenApply(StreamHandlers::describeResponse);

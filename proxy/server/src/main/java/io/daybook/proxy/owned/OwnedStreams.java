@@ -24,6 +24,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterCommand;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -460,9 +461,14 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Acquires a stream from any owner, and makes the caller its leader; see {@link WriterClaim#forClient}. */
     public CompletableFuture<Takeover> takeOver(Target stream, long expectedEpoch) {
+        return takeOver(stream, WriterClaim.forClient(expectedEpoch));
+    }
+
+    /** Acquires a stream with a claim of the kind FOR_CLIENT. */
+    public CompletableFuture<Takeover> takeOver(Target stream, WriterClaim claim) {
         return identify(stream, 0)
                 .thenCompose(this::awaitMetadataIfOwned)
-                .thenCompose(target -> shards.get(loops.indexOf(target.id())).takeOver(target, expectedEpoch));
+                .thenCompose(target -> shards.get(loops.indexOf(target.id())).takeOver(target, claim));
     }
 
     /**

@@ -172,14 +172,12 @@ final class OwnershipTable {
      * Adds an entry for a stream that has none, and acquires the stream for a client that becomes its leader. Any other
      * owner is fenced. If that fails, the requests that have waited start again.
      */
-    Promise<Takeover> takeOver(Target target, long expectedEpoch) {
+    Promise<Takeover> takeOver(Target target, WriterClaim claim) {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), State.OPENING);
         streams.put(stream.name, stream);
         return closing.getOrDefault(stream.name, loop.completed(null))
-                .thenCompose(released -> chargeAndOpen(
-                        stream,
-                        found -> loop.adopt(
-                                found.openWriter(WriterOptions.takingOver(), WriterClaim.forClient(expectedEpoch)))))
+                .thenCompose(released ->
+                        chargeAndOpen(stream, found -> loop.adopt(found.openWriter(WriterOptions.takingOver(), claim))))
                 .thenApply(writer -> {
                     Takeover takeover = new Takeover(writer.epoch(), writer.committedTail());
                     onOpened(stream, writer);

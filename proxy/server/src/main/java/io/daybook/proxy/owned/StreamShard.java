@@ -71,33 +71,33 @@ final class StreamShard {
     }
 
     /** Fences the stream's writer after the requests in flight, and makes the client the leader. Needs a stream id. */
-    Promise<Takeover> takeOver(Target target, long expectedEpoch) {
+    Promise<Takeover> takeOver(Target target, WriterClaim claim) {
         Promise<Takeover> result = loop.promise();
-        loop.run(() -> takeOver(target, expectedEpoch, result));
+        loop.run(() -> takeOver(target, claim, result));
         return result;
     }
 
-    private void takeOver(Target target, long expectedEpoch, Promise<Takeover> result) {
+    private void takeOver(Target target, WriterClaim claim, Promise<Takeover> result) {
         OwnedStream existing = table.get(target.name());
         if (table.closed) {
             result.completeExceptionally(stopping());
         } else if (existing != null
                 && existing.writer != null
                 && existing.writer.stream().value() == target.id()
-                && existing.writer.epoch() > expectedEpoch) {
+                && existing.writer.epoch() > claim.epoch()) {
             // Reject without releasing the stream, or other clients could raise the epoch again before the retry.
             long epoch = existing.writer.epoch();
-            result.completeExceptionally(Leadership.staleTakeover(target.name(), epoch, expectedEpoch));
+            result.completeExceptionally(Leadership.staleTakeover(target.name(), epoch, claim.epoch()));
         } else if (existing == null || existing.writer != null) {
             if (existing != null) {
                 table.release(existing);
             }
-            result.follow(table.takeOver(target, expectedEpoch));
+            result.follow(table.takeOver(target, claim));
         } else if (existing.waiters.size() == WAITING_MAX) {
             result.completeExceptionally(budget.reject(target.name()));
         } else {
             // Retry in a new task of the loop, so that the other waiting requests use the writer before it is fenced.
-            existing.waiters.add(() -> loop.execute(() -> takeOver(target, expectedEpoch, result)));
+            existing.waiters.add(() -> loop.execute(() -> takeOver(target, claim, result)));
         }
     }
 

@@ -168,6 +168,15 @@ public final class ReadOperations {
                 }))));
     }
 
+    /** Returns a tail that includes every acknowledged append; see {@link LogStream#exactTail}. */
+    public CompletableFuture<TailInfo> exactTail(Caller caller, StreamRef stream) {
+        return dispatcher.runOn(
+                caller,
+                Action.TAIL,
+                stream,
+                found -> found.exactTail().thenApply(tail -> new TailInfo(tail, OptionalLong.empty(), false)));
+    }
+
     static CompletableFuture<TailInfo> committedTail(CompletableFuture<LogStream> stream) {
         return stream.thenCompose(LogStream::describe)
                 .thenApply(info -> new TailInfo(info.tail(), OptionalLong.of(info.head()), info.sealed()));

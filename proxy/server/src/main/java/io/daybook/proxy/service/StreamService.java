@@ -22,6 +22,7 @@ public final class StreamService {
     private final StreamOperations streams;
     private final TopicOperations topics;
     private final WriteOperations writes;
+    private final LeaderOperations leaders;
     private final ReadOperations reads;
     private final CursorOperations cursors;
     private final ProxyOperations proxies;
@@ -39,6 +40,7 @@ public final class StreamService {
         this.streams = new StreamOperations(serving, dispatcher);
         this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
+        this.leaders = new LeaderOperations(serving, dispatcher, writes);
         this.ends = new EndOffsets(serving, writes.owners());
         ReadGate gate = new ReadGate(serving);
         this.reads = new ReadOperations(serving, dispatcher, new StartPositionCheck(ends), gate);
@@ -65,6 +67,11 @@ public final class StreamService {
     /** Returns the operations that the owner of a stream serves, such as append, fence and seal. */
     public WriteOperations writes() {
         return writes;
+    }
+
+    /** Returns the operations that elect leaders and renew their leases. */
+    public LeaderOperations leaders() {
+        return leaders;
     }
 
     /** Returns the operations that read records. */

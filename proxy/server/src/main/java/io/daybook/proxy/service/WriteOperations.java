@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.namespace.Elections;
 import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OwnedStreams;
@@ -40,6 +41,7 @@ public final class WriteOperations {
     private final Dispatcher dispatcher;
     private final OwnerRouter router;
     private final Forwarder forwarder;
+    private final Elections elections;
 
     WriteOperations(ProxyComponents serving, Dispatcher dispatcher, OwnerRouter router, Forwarder forwarder) {
         this.owned = serving.owned();
@@ -47,6 +49,7 @@ public final class WriteOperations {
         this.dispatcher = dispatcher;
         this.router = router;
         this.forwarder = forwarder;
+        this.elections = serving.namespace().elections();
     }
 
     /** Appends all records or none. Fails with Invalid if there are no records. */
@@ -232,18 +235,37 @@ public final class WriteOperations {
             case BARRIER, RESIGN -> Action.FENCE;
             case TRUNCATE -> Action.TRUNCATE;
             case SEAL -> Action.SEAL;
+            case SET_PROPERTY -> Action.CONFIGURE;
         };
-        return dispatcher.run(
-                caller,
-                action,
-                stream,
-                cleanup -> action == Action.FENCE
-                        ? route(caller, stream, command)
-                        : identify(stream).thenCompose(found -> route(caller, found, command)));
+        boolean leader = command.guard().proxied().leader();
+        return dispatcher.run(caller, action, stream, cleanup -> {
+            if (command.kind() == WriterCommand.Kind.SET_PROPERTY && !leader) {
+                throw new StreamException.Invalid(
+                        "only the leader of stream %s can set a property through a proxy's writer; become the leader, or configure the stream"
+                                .formatted(stream.name()));
+            }
+            if (command.kind() == WriterCommand.Kind.RESIGN && leader && caller.hops() == 0) {
+                return identify(stream).thenCompose(found -> resign(caller, found, command));
+            }
+            return action == Action.FENCE
+                    ? route(caller, stream, command)
+                    : identify(stream).thenCompose(found -> route(caller, found, command));
+        });
+    }
+
+    /** Ends a leadership, and then releases its lease, also if the leader had been replaced or the outcome is unknown. */
+    private CompletableFuture<Long> resign(Caller caller, StreamRef stream, WriterCommand command) {
+        CompletableFuture<Long> resigned = route(caller, stream, command);
+        return resigned.handle((tail, failure) -> true)
+                .thenCompose(ended -> elections.release(
+                        stream.id().orElseThrow(), command.guard().proxied().writerEpoch()))
+                // A lease that cannot be released expires.
+                .handle((released, failure) -> true)
+                .thenCompose(ended -> resigned);
     }
 
     /** Looks a name up, since a rename fences only open segments: a writer without one may have an outdated name. */
-    private CompletableFuture<StreamRef> identify(StreamRef stream) {
+    CompletableFuture<StreamRef> identify(StreamRef stream) {
         return owned.identify(new Target(stream.name(), stream.idOrZero(), ""), 0)
                 .thenApply(found -> StreamRef.of(found.name(), new StreamId(found.id())));
     }

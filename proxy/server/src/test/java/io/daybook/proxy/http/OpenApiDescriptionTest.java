@@ -183,6 +183,18 @@ class OpenApiDescriptionTest {
         call(Route.RENAME_STREAM, "/s:rename", "{\"name\":\"t\"}", 200);
         call(Route.DELETE_STREAM, "/t", "", 204);
         call(Route.DESCRIBE_STREAM, "/t", "", 404);
+        call(Route.CREATE_STREAM, "/wal", "{\"initialOffset\":%d}".formatted(first), 201);
+        call(Route.LEAD_STREAM, "/wal:lead?lease=1h", "", 200);
+        String leader = "?leader=1-"
+                + JSON.readTree(URI.create(url + "/v1/streams/wal").toURL())
+                        .get("id")
+                        .asText();
+        call(Route.LEAD_STREAM, "/wal:lead?wait=0", "", 409);
+        call(Route.RENEW_LEASE, "/wal:renew" + leader, "", 204);
+        call(Route.APPEND_AS_LEADER, "/wal:append" + leader, "{\"records\":[{\"text\":\"a\"}]}", 200);
+        call(Route.SET_PROPERTY, "/wal:property" + leader, "{\"key\":\"k\",\"value\":null}", 204);
+        call(Route.READ_TAIL, "/wal:tail", "", 200);
+        call(Route.RESIGN, "/wal:resign" + leader, "", 204);
 
         assertThat(called).containsExactlyInAnyOrder(Route.values());
     }

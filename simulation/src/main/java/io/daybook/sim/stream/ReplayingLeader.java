@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * One replica of a state machine whose state is the list of its commands. To lead, it takes the log over, replays it, and
  * then sends one request at a time. After any failure it steps down.
  */
-final class Replica {
+final class ReplayingLeader {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
     private final String name;
@@ -35,7 +35,7 @@ final class Replica {
     private boolean resigning;
     private int acknowledged;
 
-    Replica(String name, SimWorld sim, Namespace namespace, String stream, LeaderHistory history) {
+    ReplayingLeader(String name, SimWorld sim, Namespace namespace, String stream, LeaderHistory history) {
         this.name = name;
         this.sim = sim;
         this.random = sim.random(name);
