@@ -833,7 +833,8 @@ final class RecoveringWriter implements StreamWriter {
 
         /** Returns whether sending the request again is harmless, without resolving its outcome first. */
         boolean isSafeToResend() {
-            return kind != Kind.APPEND
+            // A later change of a property may have overtaken this one, whose refusal would then hide its outcome.
+            return (kind != Kind.APPEND && kind != Kind.SET_PROPERTY)
                     || (failure instanceof StreamException known && known.outcome() == Outcome.NOT_APPLIED);
         }
 

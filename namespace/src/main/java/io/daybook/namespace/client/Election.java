@@ -233,8 +233,9 @@ final class Election<T> {
     }
 
     private void waitAfter(Throwable failure) {
-        if (failure instanceof StreamException.Unavailable) {
-            // Another candidate may reach the bookies that this one does not.
+        if (failure instanceof StreamException.Unavailable || failure instanceof StreamException.OwnershipLost) {
+            // The claim may have been stored, so standbys may already treat this lease as ended. Also, another
+            // candidate may reach the bookies that this one does not.
             releaseLease();
         }
         String reason = String.valueOf(failure.getMessage());

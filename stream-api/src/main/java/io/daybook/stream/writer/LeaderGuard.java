@@ -42,6 +42,12 @@ final class LeaderGuard {
     /** Returns why a change that {@link #refusal} permits must be rejected in favor of an exclusive leader, or null. */
     @Nullable
     StreamException exclusion(ProxiedRequest request, long fence) {
+        if (isExclusive() && request.leader() && request.byName()) {
+            // The leader of an earlier stream with this name can have the same epoch.
+            return new StreamException.Invalid(
+                    "a request of the leader of stream %s needs the stream's id; send the id that Lead returned"
+                            .formatted(stream));
+        }
         boolean servesProxyClients = leaderEpoch != Leadership.NONE || absentLeader;
         return isExclusive() && servesProxyClients && !request.leader()
                 ? new StreamException.FenceRejected(fence, Leadership.exclusion(stream, exclusiveEpoch))

@@ -98,7 +98,7 @@ class ElectionContractTest extends ClientContract {
     void electsNoStandbyThatHasGivenUp() {
         createWith();
         try (LogWriter leader = daybook.lead(name, ELECTED)) {
-            CompletableFuture<StreamWriter> cancelled = daybook.namespace().lead(name, ELECTED);
+            CompletableFuture<StreamWriter> cancelled = daybook.namespace().lead(name, LeaderOptions.ELECTION);
             leader.append("a");
             cancelled.cancel(false);
             leader.append("b");

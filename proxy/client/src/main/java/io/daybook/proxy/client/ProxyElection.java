@@ -3,10 +3,12 @@ package io.daybook.proxy.client;
 import io.daybook.base.exec.Futures;
 import io.daybook.proxy.proto.LeadRequest;
 import io.daybook.proxy.proto.LeadResponse;
+import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LeaderOptions;
 import io.daybook.stream.ProxiedRequest;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.WriterCommand;
 import io.grpc.Context;
 import java.util.concurrent.CompletableFuture;
 
@@ -56,14 +58,16 @@ final class ProxyElection {
                 stream::followRename);
         Context.CancellationListener stopRetries = cancelled -> call.cancel(false);
         calls.addListener(stopRetries, Runnable::run);
-        call.whenComplete((leader, failure) -> {
+        // gRPC runs this callback in the context of the call. Later calls must not be cancelled with that context.
+        call.whenComplete((leader, failure) -> Context.ROOT.run(() -> {
             calls.removeListener(stopRetries);
             if (failure != null) {
                 onFailure(Futures.cause(failure));
             } else if (!result.complete(leader)) {
-                stream.resign(ProxiedRequest.of(leader.getEpoch(), true));
+                AppendOptions guard = AppendOptions.DEFAULT.withProxied(ProxiedRequest.of(leader.getEpoch(), true));
+                stream.execute(WriterCommand.of(WriterCommand.Kind.RESIGN, guard));
             }
-        });
+        }));
     }
 
     private void onFailure(Throwable failure) {

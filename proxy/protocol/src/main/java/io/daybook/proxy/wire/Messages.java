@@ -331,9 +331,10 @@ public final class Messages {
                     buildOrReject(() -> new ProducerSequence(numericId, producer.getEpoch(), producer.getSequence())));
         }
         ProxiedRequest writer = writer(
-                request.hasWriterEpoch(),
-                request.getWriterEpoch(),
-                request.getGroup().getLeaderEpoch());
+                        request.hasWriterEpoch(),
+                        request.getWriterEpoch(),
+                        request.getGroup().getLeaderEpoch())
+                .withByName(request.getGroup().getByName());
         return options.withProxied(writer.combining(
                 request.getGroup().getAppendSizesList(), request.getGroup().getWhole()));
     }
@@ -365,7 +366,8 @@ public final class Messages {
             request.setFence(guard.fence());
         }
         if (guard.proxied().leader()) {
-            request.setLeaderEpoch(guard.proxied().writerEpoch());
+            request.setLeaderEpoch(guard.proxied().writerEpoch())
+                    .setByName(guard.proxied().byName());
         } else if (guard.proxied().writerEpoch() != ProxiedRequest.NO_WRITER) {
             request.setWriterEpoch(guard.proxied().writerEpoch());
         }
@@ -382,7 +384,8 @@ public final class Messages {
         }
         AppendOptions guard = AppendOptions.DEFAULT
                 .withFence(request.hasFence() ? unsigned("fence", request.getFence()) : AppendOptions.NO_FENCE)
-                .withProxied(writer(request.hasWriterEpoch(), request.getWriterEpoch(), request.getLeaderEpoch()));
+                .withProxied(writer(request.hasWriterEpoch(), request.getWriterEpoch(), request.getLeaderEpoch())
+                        .withByName(request.getByName()));
         if (request.hasProperty() != (request.getKind() == CommandRequest.Kind.SET_PROPERTY)) {
             throw new StreamException.Invalid("set property if the kind is SET_PROPERTY, and only then");
         }
@@ -439,6 +442,7 @@ public final class Messages {
                     .setLeaderEpoch(proxied.leader() ? proxied.writerEpoch() : 0)
                     .addAllAppendSizes(proxied.appendSizes())
                     .setWhole(proxied.whole())
+                    .setByName(proxied.byName())
                     .addAllRecords(request.getRecordsList());
             if (request.hasEncoded()) {
                 group.setEncoded(request.getEncoded());

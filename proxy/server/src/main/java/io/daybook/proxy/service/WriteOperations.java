@@ -54,7 +54,8 @@ public final class WriteOperations {
 
     /** Appends all records or none. Fails with Invalid if there are no records. */
     public CompletableFuture<Appended> append(
-            Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions options) {
+            Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions requested) {
+        AppendOptions options = markIfByName(stream, requested);
         return dispatcher.run(caller, Action.APPEND, stream, cleanup -> {
             checkNotEmpty(records);
             CompletableFuture<Appended> appended = router.route(
@@ -109,7 +110,7 @@ public final class WriteOperations {
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
                 checkNotEmpty(records);
-                CompletableFuture<AppendResult> appended = ordered.append(records, options);
+                CompletableFuture<AppendResult> appended = ordered.append(records, markIfByName(stream, options));
                 return stream.id().isEmpty()
                         ? MissingStream.forAppend(appended)
                         : dispatcher.reportRename(stream, appended);
@@ -120,6 +121,13 @@ public final class WriteOperations {
                 ordered.close();
             }
         };
+    }
+
+    /** Marks a leader's request without a stream id. Only the owner knows whether that leader is exclusive, and needs one. */
+    private static AppendOptions markIfByName(StreamRef stream, AppendOptions options) {
+        return options.proxied().leader() && stream.id().isEmpty()
+                ? options.withProxied(options.proxied().withByName(true))
+                : options;
     }
 
     private static void checkNotEmpty(List<LogRecord> records) {
@@ -230,7 +238,8 @@ public final class WriteOperations {
     }
 
     /** Executes a command and returns the tail. Fails if its fencing token is outdated or its writer was replaced. */
-    public CompletableFuture<Long> execute(Caller caller, StreamRef stream, WriterCommand command) {
+    public CompletableFuture<Long> execute(Caller caller, StreamRef stream, WriterCommand requested) {
+        WriterCommand command = requested.withGuard(markIfByName(stream, requested.guard()));
         Action action = switch (command.kind()) {
             case BARRIER, RESIGN -> Action.FENCE;
             case TRUNCATE -> Action.TRUNCATE;
@@ -244,7 +253,10 @@ public final class WriteOperations {
                         "only the leader of stream %s can set a property through a proxy's writer; become the leader, or configure the stream"
                                 .formatted(stream.name()));
             }
-            if (command.kind() == WriterCommand.Kind.RESIGN && leader && caller.hops() == 0) {
+            if (command.kind() == WriterCommand.Kind.RESIGN
+                    && leader
+                    && stream.id().isPresent()
+                    && caller.hops() == 0) {
                 return identify(stream).thenCompose(found -> resign(caller, found, command));
             }
             return action == Action.FENCE

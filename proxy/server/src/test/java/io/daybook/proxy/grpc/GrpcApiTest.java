@@ -19,6 +19,7 @@ import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.AdminGrpc.AdminBlockingStub;
 import io.daybook.proxy.proto.AppendRequest;
+import io.daybook.proxy.proto.CommandRequest;
 import io.daybook.proxy.proto.CompactionConfig;
 import io.daybook.proxy.proto.Config;
 import io.daybook.proxy.proto.ConfigureRequest;
@@ -32,12 +33,15 @@ import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.DataGrpc.DataBlockingStub;
 import io.daybook.proxy.proto.DefaultsRequest;
 import io.daybook.proxy.proto.LastSequenceRequest;
+import io.daybook.proxy.proto.LeadRequest;
+import io.daybook.proxy.proto.LeadResponse;
 import io.daybook.proxy.proto.Position;
 import io.daybook.proxy.proto.Producer;
 import io.daybook.proxy.proto.ProxiesGrpc;
 import io.daybook.proxy.proto.ReadRequest;
 import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.proto.Record;
+import io.daybook.proxy.proto.RenewRequest;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.proto.TruncateRequest;
@@ -641,6 +645,36 @@ class GrpcApiTest {
         assertThat(hold("no-cursor", takeOverAt(0).setTakeOver(false)).end()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(hold("no-cursor", takeOverAt(0).setResumeEpoch(7)).end()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         assertThat(cursorEpoch("no-cursor")).isZero();
+    }
+
+    @Test
+    void electsLeaderWhoseRequestsNeedTheStreamId() {
+        create("elected");
+        LeadRequest.Builder lead =
+                LeadRequest.newBuilder().setStream("elected").setWaitMs(0).setLeaseMs(3_600_000);
+        LeadResponse leader = data.lead(lead.build());
+        AppendRequest.Builder append = AppendRequest.newBuilder().setStream("elected");
+        append.getGroupBuilder()
+                .setLeaderEpoch(leader.getEpoch())
+                .addRecordsBuilder()
+                .setValue(ByteString.EMPTY);
+        CommandRequest.Builder resign = CommandRequest.newBuilder()
+                .setStream("elected")
+                .setKind(CommandRequest.Kind.RESIGN)
+                .setLeaderEpoch(leader.getEpoch());
+        RenewRequest.Builder renew =
+                RenewRequest.newBuilder().setStream("elected").setLeaderEpoch(leader.getEpoch());
+
+        assertFails(Status.Code.INVALID_ARGUMENT, "needs the stream's id", () -> data.append(append.build()));
+        assertFails(Status.Code.INVALID_ARGUMENT, "needs the stream's id", () -> data.command(resign.build()));
+        assertFails(Status.Code.INVALID_ARGUMENT, "id or leader_epoch is missing", () -> data.renew(renew.build()));
+        assertFails(Status.Code.FAILED_PRECONDITION, "has another leader", () -> data.lead(lead.build()));
+
+        data.renew(renew.setId(leader.getId()).build());
+        assertThat(data.append(append.setId(leader.getId()).build()).getFirstOffset())
+                .isZero();
+        data.command(resign.setId(leader.getId()).build());
+        assertThat(data.lead(lead.build()).getTail()).isEqualTo(1);
     }
 
     private static CursorRequest.Builder takeOverAt(long epoch) {
