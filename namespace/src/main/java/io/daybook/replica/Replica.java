@@ -187,13 +187,12 @@ public final class Replica<R extends @Nullable Object> implements AutoCloseable 
     public static <R extends @Nullable Object> CompletableFuture<Replica<R>> startAsync(
             Namespace namespace, String name, StateMachine<R> machine, ReplicaOptions options) {
         Objects.requireNonNull(machine, "the state machine must not be null");
-        return ReplicaStream.of(namespace, name)
-                .thenCompose(log -> ReplicaStream.of(namespace, name + "/snapshots")
-                        .thenApply(snapshots -> {
-                            Replica<R> replica = new Replica<>(namespace, log, snapshots, machine, options);
-                            replica.execute(replica::load);
-                            return replica;
-                        }));
+        return ReplicaStream.ofLog(namespace, name)
+                .thenCompose(log -> ReplicaStream.ofSnapshots(namespace, name).thenApply(snapshots -> {
+                    Replica<R> replica = new Replica<>(namespace, log, snapshots, machine, options);
+                    replica.execute(replica::load);
+                    return replica;
+                }));
     }
 
     /**
@@ -326,7 +325,7 @@ public final class Replica<R extends @Nullable Object> implements AutoCloseable 
                 if (behindHead
                         && newest.filter(found -> found.offset() >= info.head()).isEmpty()) {
                     stop(new StreamException.DataLost(
-                            "stream %s begins at offset %d, but no snapshot has the commands before it; only replicas may truncate it"
+                            "stream %s begins at offset %d, but no snapshot has the commands before it; if it was renamed, rename its snapshots too"
                                     .formatted(log.name(), info.head())));
                 } else if (newest.isEmpty()) {
                     follow(info);

@@ -7,19 +7,52 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** One of the two streams of a replica, with a configuration under which it loses no record by itself. */
 record ReplicaStream(LogStream stream, StreamConfig config) {
 
-    /** Opens the stream, and creates it only if that fails, so that a replica needs no permission to create streams. */
-    static CompletableFuture<ReplicaStream> of(Namespace namespace, String name) {
-        return namespace
-                .open(name)
-                .exceptionallyCompose(failure -> Replica.unwrap(failure) instanceof StreamException.NotFound
-                        ? namespace
-                                .createIfMissing(name, ReplicaStream::suitable)
-                                .thenCompose(created -> namespace.open(name))
-                        : CompletableFuture.failedFuture(failure))
+    /** Opens a log. A missing one is not created while the snapshots of an earlier log remain. */
+    static CompletableFuture<ReplicaStream> ofLog(Namespace namespace, String name) {
+        return open(
+                namespace,
+                name,
+                () -> ifMissing(
+                        namespace
+                                .describe(snapshotsOf(name))
+                                .thenCompose(info -> info.tail() == info.head()
+                                        ? create(namespace, name)
+                                        // Another replica may just have created the log, and taken a snapshot.
+                                        : ifMissing(
+                                                namespace.open(name),
+                                                () -> CompletableFuture.failedFuture(
+                                                        SnapshotStream.ofAnotherLog(info.name())))),
+                        () -> create(namespace, name)));
+    }
+
+    static CompletableFuture<ReplicaStream> ofSnapshots(Namespace namespace, String log) {
+        return open(namespace, snapshotsOf(log), () -> create(namespace, snapshotsOf(log)));
+    }
+
+    private static String snapshotsOf(String log) {
+        return log + "/snapshots";
+    }
+
+    private static CompletableFuture<LogStream> create(Namespace namespace, String name) {
+        return namespace.createIfMissing(name, ReplicaStream::suitable).thenCompose(created -> namespace.open(name));
+    }
+
+    private static <T> CompletableFuture<T> ifMissing(
+            CompletableFuture<T> lookup, Supplier<CompletableFuture<T>> fallback) {
+        return lookup.exceptionallyCompose(failure -> Replica.unwrap(failure) instanceof StreamException.NotFound
+                ? fallback.get()
+                : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Creates the stream only if opening it fails, so that a replica needs no permission to create streams. */
+    private static CompletableFuture<ReplicaStream> open(
+            Namespace namespace, String name, Supplier<CompletableFuture<LogStream>> create) {
+        return ifMissing(namespace.open(name), create)
                 .thenCompose(stream -> stream.describe().thenApply(info -> {
                     StreamConfig config = info.config();
                     if (!config.equals(suitable(config)) || config.compaction().enabled()) {

@@ -42,6 +42,8 @@ record SnapshotStream(LogStream stream, StreamId log) {
             // A former leader that was paused must not store its older snapshot after a newer one. If this check
             // succeeds, a later leader can only take the stream over afterwards, which fences this writer.
             CompletableFuture<?> stored = leader.barrier();
+            // This fails instead of replacing the snapshot of another log.
+            stored = stored.thenCompose(leads -> stream.describe()).thenCompose(info -> findBefore(start, info.head()));
             for (int i = 0; i <= parts.size(); i++) {
                 LogRecord record = i < parts.size()
                         ? LogRecord.of(parts.get(i)).withKey("part " + start)
@@ -83,13 +85,19 @@ record SnapshotStream(LogStream stream, StreamId log) {
             if (key.group(1) != null) {
                 return findBefore(Math.min(end - 1, Long.parseLong(key.group(1))), head);
             }
-            // The snapshots of a deleted log do not belong to a new log with the same name.
+            if (!key.group(3).equals(log.toString())) {
+                throw ofAnotherLog(stream.name());
+            }
             return CompletableFuture.completedFuture(
-                    key.group(3).equals(log.toString())
-                            ? Optional.of(
-                                    new Snapshot(Long.parseLong(key.group(2)), end - 1, Long.parseLong(key.group(4))))
-                            : Optional.empty());
+                    Optional.of(new Snapshot(Long.parseLong(key.group(2)), end - 1, Long.parseLong(key.group(4)))));
         });
+    }
+
+    /** Returns the failure for snapshots that may be all that is left of the first commands of a renamed log. */
+    static StreamException ofAnotherLog(String snapshots) {
+        return new StreamException.Invalid(
+                "stream %s has the snapshots of a log that was renamed or deleted; rename or delete the log and its snapshots together"
+                        .formatted(snapshots));
     }
 
     /** Reads the records from {@code start} to before {@code end}. Fails with OffsetTruncated after a newer snapshot. */

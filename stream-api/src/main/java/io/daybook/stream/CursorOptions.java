@@ -1,6 +1,7 @@
 package io.daybook.stream;
 
 import io.daybook.base.Internal;
+import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
 import java.time.Duration;
 import java.util.Objects;
@@ -29,7 +30,7 @@ public record CursorOptions(Duration lease, boolean takeOver, boolean kept, Star
         Check.argument(
                 lease.compareTo(Duration.ofSeconds(1)) >= 0 && lease.compareTo(Duration.ofDays(1)) <= 0,
                 "a lease of %s is outside 1 s to 1 day",
-                lease);
+                Durations.format(lease));
     }
 
     /**

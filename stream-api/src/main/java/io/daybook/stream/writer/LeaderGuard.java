@@ -64,7 +64,7 @@ final class LeaderGuard {
             return null;
         }
         String reason = leaderEpoch == Leadership.NONE
-                ? "another writer has opened the stream or appended to it"
+                ? "it has resigned, or another writer has opened the stream or appended to it"
                 : "another writer took the stream over in epoch " + leaderEpoch;
         return new StreamException.FenceRejected(
                 fence,

@@ -192,13 +192,35 @@ class ReplicaContractTest extends ClientContract {
     }
 
     @Test
-    void ignoresTheSnapshotsOfADeletedLog() {
+    void refusesToStartAnEmptyLogBesideTheSnapshotsOfARenamedOne() {
         try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
             await(leader.snapshot());
         }
-        daybook.delete(name);
+        daybook.rename(name, name + "-moved");
 
-        assertThat(stateOfNewReplica()).isEmpty();
+        assertThatThrownBy(() -> Replica.start(daybook, name, new Text())).hasMessageContaining("renamed or deleted");
+        daybook.create(name);
+        assertThatFailureOf(Replica.start(daybook, name, new Text()).closed())
+                .hasMessageContaining("renamed or deleted");
+
+        daybook.delete(name);
+        daybook.rename(name + "-moved", name);
+        assertThat(stateOfNewReplica()).isEqualTo("a");
+    }
+
+    @Test
+    void replacesNoSnapshotOfARenamedLog() {
+        try (Replica<String> renamed = leaderWith(ReplicaOptions.DEFAULT, "a")) {
+            daybook.rename(name, name + "-moved");
+            try (Replica<String> other = leaderWith(ReplicaOptions.DEFAULT, "x")) {
+                await(renamed.snapshot());
+
+                assertThatFailureOf(other.snapshot()).hasMessageContaining("renamed or deleted");
+            }
+        }
+        daybook.delete(name);
+        daybook.rename(name + "-moved", name);
+        assertThat(stateOfNewReplica()).isEqualTo("a");
     }
 
     @Test
