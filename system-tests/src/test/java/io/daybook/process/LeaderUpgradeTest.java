@@ -48,13 +48,21 @@ class LeaderUpgradeTest {
             earlier.process().close();
             earlier.restartAs(jars);
             Rival http = stream -> post(earlier, stream + "/records") == 200;
+            Rival plain = stream -> appendDirectly(jars, cluster.uri(false), stream);
             Rival takeover = stream -> appendDirectly(jars, cluster.uri(false), stream, "--take-over");
             try (Daybook direct = Daybook.connect(cluster.uri(false));
                     Daybook proxied = Daybook.connect("daybook://" + current.httpAddress())) {
+                for (Rival rival : List.of(http, plain)) {
+                    String stream = rival.equals(http) ? "free-http" : "free-direct";
+                    direct.create(stream);
+                    assertThat(rival.append(stream))
+                            .as("an append to %s, which has no leader", stream)
+                            .isTrue();
+                }
                 for (Daybook client : List.of(direct, proxied)) {
                     String prefix = client.equals(direct) ? "direct-" : "proxied-";
                     compete(client, prefix + "http", http);
-                    compete(client, prefix + "direct", stream -> appendDirectly(jars, cluster.uri(false), stream));
+                    compete(client, prefix + "direct", plain);
                     assertThat(compete(client, prefix + "takeover", takeover)).isTrue();
                 }
                 compete(proxied, "moved", stream -> {

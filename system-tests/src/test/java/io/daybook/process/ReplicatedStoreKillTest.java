@@ -143,9 +143,10 @@ class ReplicatedStoreKillTest {
                 inject(fault, random);
                 awaitAll();
             }
+            awaitMore(snapshots, 1, "the leader takes a snapshot");
             killStores();
             keys.forEach(RegisterHistory::check);
-            assertThat(snapshots).hasPositiveValue();
+
             System.out.printf(
                     "%d faults, %,d writes, %,d reads and %,d snapshots%n",
                     faults, writes.get(), reads.get(), snapshots.get());

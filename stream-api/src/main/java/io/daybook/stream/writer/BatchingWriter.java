@@ -697,7 +697,8 @@ final class BatchingWriter implements StreamWriter {
             }
         }
         StreamException replaced = checkGuard(request.options);
-        if (replaced == null && request.isWritersChange()) {
+        if (replaced == null
+                && (request.isWritersChange() || request.options.proxied().byName())) {
             replaced = leaders.exclusion(request.options.proxied(), batches.fence());
         }
         if (replaced != null) {

@@ -667,6 +667,11 @@ class GrpcApiTest {
 
         assertFails(Status.Code.INVALID_ARGUMENT, "needs the stream's id", () -> data.append(append.build()));
         assertFails(Status.Code.INVALID_ARGUMENT, "needs the stream's id", () -> data.command(resign.build()));
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                "needs the stream's id",
+                () -> data.command(
+                        resign.clone().setKind(CommandRequest.Kind.BARRIER).build()));
         assertFails(Status.Code.INVALID_ARGUMENT, "id or leader_epoch is missing", () -> data.renew(renew.build()));
         assertFails(Status.Code.FAILED_PRECONDITION, "has another leader", () -> data.lead(lead.build()));
 
