@@ -325,7 +325,7 @@ public final class Replica<R extends @Nullable Object> implements AutoCloseable 
                 if (behindHead
                         && newest.filter(found -> found.offset() >= info.head()).isEmpty()) {
                     stop(new StreamException.DataLost(
-                            "stream %s begins at offset %d, but no snapshot has the commands before it; if it was renamed, rename its snapshots too"
+                            "stream %s begins at offset %d, but no snapshot has the commands before it; it or its snapshots were renamed, deleted or truncated, or had a retention"
                                     .formatted(log.name(), info.head())));
                 } else if (newest.isEmpty()) {
                     follow(info);

@@ -5,6 +5,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -53,15 +54,20 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
     private static CompletableFuture<ReplicaStream> open(
             Namespace namespace, String name, Supplier<CompletableFuture<LogStream>> create) {
         return ifMissing(namespace.open(name), create)
-                .thenCompose(stream -> stream.describe().thenApply(info -> {
-                    StreamConfig config = info.config();
-                    if (!config.equals(suitable(config)) || config.compaction().enabled()) {
-                        throw new StreamException.Invalid(
-                                "a replica cannot use stream %s, which has a retention, is compacted, or requires txids or fencing tokens; change its configuration, or use another name"
-                                        .formatted(name));
-                    }
-                    return new ReplicaStream(stream, config);
-                }));
+                .thenCompose(stream -> stream.describe()
+                        .thenApply(
+                                info -> new ReplicaStream(stream, checked(info).config())));
+    }
+
+    /** Returns {@code info}, or throws Invalid if the stream is unsuitable for a replica. */
+    static StreamInfo checked(StreamInfo info) {
+        StreamConfig config = info.config();
+        if (!config.equals(suitable(config)) || config.compaction().enabled()) {
+            throw new StreamException.Invalid(
+                    "a replica cannot use stream %s, which has a retention, is compacted, or requires txids or fencing tokens; change its configuration, or use another name"
+                            .formatted(info.name()));
+        }
+        return info;
     }
 
     private static StreamConfig suitable(StreamConfig config) {

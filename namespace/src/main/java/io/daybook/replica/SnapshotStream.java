@@ -42,8 +42,11 @@ record SnapshotStream(LogStream stream, StreamId log) {
             // A former leader that was paused must not store its older snapshot after a newer one. If this check
             // succeeds, a later leader can only take the stream over afterwards, which fences this writer.
             CompletableFuture<?> stored = leader.barrier();
-            // This fails instead of replacing the snapshot of another log.
-            stored = stored.thenCompose(leads -> stream.describe()).thenCompose(info -> findBefore(start, info.head()));
+            // This fails instead of replacing the snapshot of another log, or storing one that a retention would
+            // delete.
+            stored = stored.thenCompose(leads -> stream.describe())
+                    .thenCompose(info ->
+                            findBefore(start, ReplicaStream.checked(info).head()));
             for (int i = 0; i <= parts.size(); i++) {
                 LogRecord record = i < parts.size()
                         ? LogRecord.of(parts.get(i)).withKey("part " + start)

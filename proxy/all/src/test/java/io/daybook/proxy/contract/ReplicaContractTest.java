@@ -224,6 +224,16 @@ class ReplicaContractTest extends ClientContract {
     }
 
     @Test
+    void keepsTheLogWhenItsSnapshotsHaveBeenGivenARetention() {
+        try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
+            daybook.configure(name + "/snapshots", config -> config.withRetention(Retention.of(Duration.ofDays(7))));
+
+            assertThatFailureOf(leader.snapshot()).hasMessageContaining("retention");
+        }
+        assertThat(daybook.describe(name).head()).isZero();
+    }
+
+    @Test
     void refusesLogWithRetention() {
         daybook.createIfMissing(name, defaults -> defaults.withRetention(Retention.of(Duration.ofDays(7))));
 
