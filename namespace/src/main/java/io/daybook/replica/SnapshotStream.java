@@ -42,11 +42,8 @@ record SnapshotStream(LogStream stream, StreamId log) {
             // A former leader that was paused must not store its older snapshot after a newer one. If this check
             // succeeds, a later leader can only take the stream over afterwards, which fences this writer.
             CompletableFuture<?> stored = leader.barrier();
-            // This fails instead of replacing the snapshot of another log, or storing one that a retention would
-            // delete.
-            stored = stored.thenCompose(leads -> stream.describe())
-                    .thenCompose(info ->
-                            findBefore(start, ReplicaStream.checked(info).head()));
+            // This fails instead of replacing the snapshot of another log.
+            stored = stored.thenCompose(leads -> stream.describe()).thenCompose(info -> findBefore(start, info.head()));
             for (int i = 0; i <= parts.size(); i++) {
                 LogRecord record = i < parts.size()
                         ? LogRecord.of(parts.get(i)).withKey("part " + start)
@@ -56,7 +53,12 @@ record SnapshotStream(LogStream stream, StreamId log) {
                 stored = stored.thenCompose(previous -> writer.append(List.of(record), next));
             }
             CompletableFuture<Void> saved = stored.thenCompose(complete -> writer.truncate(start))
-                    .thenCompose(truncated -> leader.truncate(keepFrom));
+
+                    // A retention would delete the snapshot, so the log must then keep its commands. The snapshot is
+                    // stored regardless, because the log may already be truncated and the previous one may expire.
+                    .thenCompose(truncated -> stream.describe())
+                    .thenApply(ReplicaStream::checked)
+                    .thenCompose(suitable -> leader.truncate(keepFrom));
             // The snapshot does not depend on the outcome of the close.
             return saved.handle((done, failure) -> writer.close())
                     .thenCompose(closing -> closing.handle((closed, failure) -> saved))

@@ -666,9 +666,7 @@ final class BatchingWriter implements StreamWriter {
     private @Nullable StreamException checkConditions(AppendRequest request) {
         ProducerSequence sent = request.options.producer();
         // Do not deduplicate for a replaced leader: its successor may have used the same sequence numbers.
-        boolean replacedLeader =
-                request.options.proxied().leader() && leaders.refusal(request.options.proxied(), 0) != null;
-        if (sent != null && !replacedLeader) {
+        if (sent != null && !leaders.mayBeReplaced(request.options.proxied())) {
             ProducerSequence number = env.producers().widen(sent);
             if (number.sequence() != sent.sequence()) {
                 request.options = request.options.withProducer(number);

@@ -54,6 +54,11 @@ final class LeaderGuard {
                 : null;
     }
 
+    /** Returns whether the request is from a former leader, or from one that does not say which stream it leads. */
+    boolean mayBeReplaced(ProxiedRequest request) {
+        return request.leader() && (refusal(request, 0) != null || exclusion(request, 0) != null);
+    }
+
     /** Returns why a request must be rejected, or null. {@code fence} is the stream's fencing token. */
     @Nullable
     StreamException refusal(ProxiedRequest request, long fence) {

@@ -231,6 +231,9 @@ class ReplicaContractTest extends ClientContract {
             assertThatFailureOf(leader.snapshot()).hasMessageContaining("retention");
         }
         assertThat(daybook.describe(name).head()).isZero();
+        assertThat(daybook.describe(name + "/snapshots").tail())
+                .as("the snapshot is stored, because an earlier one might expire")
+                .isPositive();
     }
 
     @Test

@@ -653,7 +653,9 @@ class GrpcApiTest {
         LeadRequest.Builder lead =
                 LeadRequest.newBuilder().setStream("elected").setWaitMs(0).setLeaseMs(3_600_000);
         LeadResponse leader = data.lead(lead.build());
-        AppendRequest.Builder append = AppendRequest.newBuilder().setStream("elected");
+        AppendRequest.Builder append = AppendRequest.newBuilder()
+                .setStream("elected")
+                .setProducer(Producer.newBuilder().setName("p").setSequence(0));
         append.getGroupBuilder()
                 .setLeaderEpoch(leader.getEpoch())
                 .addRecordsBuilder()
@@ -678,6 +680,11 @@ class GrpcApiTest {
         data.renew(renew.setId(leader.getId()).build());
         assertThat(data.append(append.setId(leader.getId()).build()).getFirstOffset())
                 .isZero();
+        // Without the id, the same sequence number might come from the leader of an earlier stream with this name.
+        assertFails(
+                Status.Code.INVALID_ARGUMENT,
+                "needs the stream's id",
+                () -> data.append(append.clearId().build()));
         data.command(resign.setId(leader.getId()).build());
         assertThat(data.lead(lead.build()).getTail()).isEqualTo(1);
     }
