@@ -1,6 +1,7 @@
 package io.daybook.stream;
 
 import io.daybook.base.Internal;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,11 @@ public record WriterCommand(
         long offset,
         AppendOptions guard,
         @Nullable Property property) {
+    public WriterCommand {
+        Objects.requireNonNull(kind, "the kind must not be null");
+        Objects.requireNonNull(guard, "the guard must not be null");
+    }
+
     public WriterCommand(Kind kind, long offset, AppendOptions guard) {
         this(kind, offset, guard, null);
     }

@@ -36,6 +36,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LeaderOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
@@ -240,6 +241,7 @@ class MisuseTest {
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
                 Map.entry(StreamConfig.class, () -> StreamConfig.DEFAULT),
                 Map.entry(WriterOptions.class, () -> WriterOptions.DEFAULT),
+                Map.entry(LeaderOptions.class, () -> LeaderOptions.ELECTION),
                 Map.entry(boolean.class, () -> false),
                 Map.entry(WriterClaim.class, () -> WriterClaim.NEW),
                 Map.entry(
