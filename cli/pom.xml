@@ -124,6 +124,16 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- `cluster prepare` writes the same units that the packages contain. -->
+      <resource>
+        <directory>../deploy/systemd</directory>
+        <targetPath>io/daybook/cli/prepare</targetPath>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -50,6 +50,7 @@ find_sources() (
     done
     # This parent has no sources of its own.
     [ ! -f proxy/pom.xml ] || set -- proxy/pom.xml "$@"
+    [ ! -d deploy/systemd ] || set -- deploy/systemd "$@"
     find pom.xml .mvn "$@" -print
 )
 

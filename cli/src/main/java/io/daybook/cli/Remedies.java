@@ -151,7 +151,8 @@ final class Remedies {
     private static List<ConfigSetting> effectiveSettings(@Nullable String file, Map<String, String> given) {
         try {
             return ConfigFile.settings(
-                    ConfigFile.open(file == null ? null : Path.of(file), given).tree());
+                    ConfigFile.open(file == null ? ClientOptions.fileOfVariable() : Path.of(file), given)
+                            .tree());
         } catch (CommandFailure unreadable) {
             // The running command reports the unreadable configuration itself.
             return List.of();

@@ -20,11 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The application of {@link ProductionClusterTest}. It appends numbered records to several streams, through the proxies
+ * The program of a {@link FailoverApplication}. It appends numbered records to several streams, through the proxies
  * and directly, and follows each stream with a reader. It exits with status 1 as soon as an append fails, or a record is
  * missing, duplicated or out of order.
  *
- * <p>The arguments are the metadata URI and the URI of the proxies. It reads one command per line:
+ * <p>The arguments are the metadata URI, the URI of the proxies, the certificate of the authority, and the certificates
+ * for direct connections and for proxies. It reads one command per line:
  *
  * <ul>
  *   <li>A number: waits for that many more rounds of appends on each stream, and prints the longest round since the
@@ -59,8 +60,8 @@ final class FailoverLoad {
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> exit(thread.getName(), failure));
-        String authority = "certificates/authority.pem";
-        String certificate = "certificates/client-app.pem";
+        String authority = arguments[2];
+        String certificate = arguments[3];
         Daybook direct = Daybook.connect(
                 arguments[0],
                 Map.of(
@@ -72,7 +73,7 @@ final class FailoverLoad {
                         "client.tls.authorities", authority));
         Daybook proxied = Daybook.connect(
                 arguments[1],
-                Map.of("client.proxy.tls.certificate", certificate, "client.proxy.tls.authorities", authority));
+                Map.of("client.proxy.tls.certificate", arguments[4], "client.proxy.tls.authorities", authority));
         List<FailoverLoad> loads = new ArrayList<>();
         for (int i = 0; i < PROXIED_STREAMS; i++) {
             loads.add(new FailoverLoad(proxied, "orders/proxied-" + i));

@@ -3,248 +3,225 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
-import io.daybook.process.LauncherTest.ScriptResult;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.Writer;
+import io.daybook.suite.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Sets up the cluster of docs/operate/production.md with the commands of that page, on hosts that are network
- * namespaces. Under {@link FailoverLoad}, each host in turn loses power, and is then partitioned from the other hosts
- * while the application can still reach it.
- *
- * <p>The test builds the archive, unless the property {@code daybook.archive} names one.
- */
+/** Follows docs/operate/production.md on hosts that are network namespaces. */
+@Tag("deploy")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class ProductionClusterTest {
-    // Tests run in their module's directory.
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
-    private static final Duration PAUSE_MAX = Duration.ofSeconds(30);
-    private static final int WORKSTATION = 0;
-    private static final List<Integer> SERVERS = List.of(1, 2, 3, 4);
+    private static final NumberedSteps PAGE = new NumberedSteps(Path.of("../docs/operate/production.md"));
+    private static final String PROXIES = "10.0.0.11:3180,10.0.0.12:3180,10.0.0.13:3180";
+    private static final String AS_APPLICATION = "cd prod/applications/orders; ";
+    private static final String CURL = "curl -s -o /dev/null -w '%{http_code}' --cacert tls/authority.pem ";
     // A fault lasts for this many rounds of appends, which is longer than a ZooKeeper session's timeout.
     private static final int ROUNDS_PER_FAULT = 75;
-    private static final int ROUNDS_AFTER_RECOVERY = 10;
+    private static final int ROUNDS = 10;
+
+    // The hosts have no ssh server, so these functions carry out the page's commands in a host's namespaces.
+    private static final String WORKSTATION = """
+            PATH=$PWD/bin:$PATH
+            scp() { cp -r "$2" "../${3%:}/home"; }
+            ssh() { sh "../$2/enter" "sudo() { \\"\\$@\\"; }; $3"; }
+            """;
+
+    @TempDir
+    private static Path build;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private final List<ProductionHost> hosts = new ArrayList<>();
-    private final Map<String, Duration> pauses = new LinkedHashMap<>();
+    private final Map<Integer, ServiceHost> hosts = new TreeMap<>();
+    private HostNetwork network;
+    private ProductionHost workstation;
+    private String environment = "";
 
-    @Test
-    @Tag("deploy")
-    void survivesTheLossAndThePartitionOfAHost() throws Exception {
-        run(List.of(1));
+    @BeforeEach
+    void createWorkstation() throws Exception {
+        for (String program : List.of("curl", "kcat", "setpriv", "systemctl", "unshare", "useradd")) {
+            Programs.require(Programs.installed(program) != null, "this test needs the program " + program);
+        }
+        network = new HostNetwork();
+        network.addHost(0);
+        workstation =
+                new ProductionHost(0, Files.createDirectory(directory.resolve("workstation")), network, WORKSTATION);
+        run("tar xzf '%s' --strip-components=1".formatted(Tarball.get(build)));
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (ServiceHost host : hosts.values()) {
+            host.close();
+        }
+        if (network != null) {
+            network.close();
+        }
     }
 
     @Test
-    @Tag("benchmark")
-    void resumesSoonAfterTheLossAndThePartitionOfEachHost() throws Exception {
-        run(SERVERS);
-
-        assertThat(pauses)
-                .allSatisfy((event, pause) -> assertThat(pause).as(event).isLessThan(PAUSE_MAX));
-    }
-
-    private void run(List<Integer> victims) throws Exception {
-        Path archive = archive();
-        try (HostNetwork network = new HostNetwork();
-                AutoCloseable _servers = this::killServers) {
-            install(archive, network);
-            followTheManual();
-            try (Application application = new Application()) {
-                application.awaitRounds(ROUNDS_AFTER_RECOVERY);
-                for (int number : victims) {
-                    ProductionHost host = hosts.get(number);
-                    moveStreamsTo(number);
-                    // A machine without power does not close its connections.
-                    network.cut(
-                            number, hosts.stream().map(ProductionHost::number).toList());
-                    host.kill();
-                    record("host %d killed".formatted(number), application.awaitRounds(ROUNDS_PER_FAULT));
-                    network.reconnect(number);
-                    host.restart();
-                    host.awaitReady();
-                    awaitHealthy();
-                    record("host %d restarted".formatted(number), application.awaitRounds(ROUNDS_AFTER_RECOVERY));
-
-                    moveStreamsTo(number);
-                    network.cut(number, SERVERS);
-                    record("host %d partitioned".formatted(number), application.awaitRounds(ROUNDS_PER_FAULT));
-                    network.reconnect(number);
-                    awaitHealthy();
-                    record("host %d reconnected".formatted(number), application.awaitRounds(ROUNDS_AFTER_RECOVERY));
-                }
-                System.out.println(application.verify() + " records verified");
-            }
+    void servesApplicationsThroughTheLossOfAHostAndTheAdditionOfAnother() throws Exception {
+        for (int number = 1; number <= 4; number++) {
+            addHost(number);
         }
-    }
-
-    private Path archive() throws Exception {
-        String given = System.getProperty("daybook.archive");
-        if (given != null) {
-            return Path.of(given);
+        follow(1);
+        follow(2);
+        for (ServiceHost host : hosts.values()) {
+            host.boot();
         }
-        // Build from a copy of the tree, because other tests are using the classes in the original.
-        ScriptResult built = LauncherTest.run(
-                directory,
-                "mkdir tree && tar -C '%s' --exclude=target --exclude=.git -c . | tar -x -C tree && cp \"$(tree/daybook package)\"/daybook-*.tar.gz archive.tar.gz"
-                        .formatted(ROOT.toRealPath()));
-        assertThat(built.code()).as(built.errors()).isZero();
-        return directory.resolve("archive.tar.gz");
-    }
+        String initialization = PAGE.scripts(3).get(0);
+        run(initialization);
+        environment = initialization.substring(initialization.indexOf("export "));
+        run(PAGE.scripts(3).get(1));
 
-    private void install(Path archive, HostNetwork network) throws Exception {
-        for (int number = WORKSTATION; number <= SERVERS.size(); number++) {
-            network.addHost(number);
-            Path home = Files.createDirectory(directory.resolve("host" + number));
-            ProductionHost host =
-                    new ProductionHost(number, home, network, scripts(1).get(1));
-            hosts.add(host);
-            host.follow("tar xzf '%s' --strip-components=1".formatted(archive));
+        assertThat(run(PAGE.scripts(4).get(0))).containsPattern("(?m)^first$");
+        Awaiting.until("alice's rule applies", () -> run(PAGE.scripts(4).get(1)).contains("\"offset\""));
+        checkThatOthersAreKeptOut();
+
+        String arguments = "'%s' daybook://%s %3$s/authority.pem prod/admin/tls/client.pem %3$s/client.pem"
+                .formatted(
+                        "zk://10.0.0.11,10.0.0.12,10.0.0.13/ledgers?credentials=prod/admin/metadata-password",
+                        PROXIES,
+                        "prod/applications/orders/tls");
+        try (FailoverApplication application = new FailoverApplication(workstation, arguments)) {
+            application.awaitRounds(ROUNDS);
+            run("daybook proxy move orders/proxied-1 10.0.0.11:3180; daybook proxy move orders 10.0.0.11:3180");
+            // A machine without power does not close its connections.
+            network.cut(1, List.of(0, 2, 3, 4));
+            hosts.get(1).kill();
+            application.awaitRounds(ROUNDS_PER_FAULT);
+            run(AS_APPLICATION + "echo second | kcat -F librdkafka.conf -P -t orders");
+
+            addHost(5);
+            network.cut(1, List.of(5));
+            follow(5);
+            hosts.get(5).boot();
+            Awaiting.until(
+                    "the new servers have registered",
+                    () -> run("daybook bookie list").contains("10.0.0.15:3181")
+                            && run("daybook proxy list").contains("10.0.0.15:3180"));
+            // Only the new bookie can complete an ensemble of four.
+            run("seq 3 | daybook stream append wide --create --replication 4/4/4");
+            run("daybook proxy move orders/proxied-2 10.0.0.15:3180");
+            application.awaitRounds(ROUNDS);
+
+            network.reconnect(1);
+            hosts.get(1).boot();
+            Awaiting.until(
+                    "the cluster is healthy", () -> workstation.exitCode(environment + "daybook cluster status") == 0);
+            application.awaitRounds(ROUNDS);
+            assertThat(application.verify()).isPositive();
         }
+        assertThat(run("cd prod/applications/billing; kcat -F librdkafka.conf -C -t orders -e -q 2>/dev/null"))
+                .isEqualTo("first\nsecond\n");
+        checkBackups(hosts.get(5));
     }
 
-    private void followTheManual() throws Exception {
-        ProductionHost workstation = hosts.get(WORKSTATION);
-        workstation.follow(scripts(1).get(0));
-        for (int number : SERVERS) {
-            copyCertificates(workstation, hosts.get(number));
+    private void checkThatOthersAreKeptOut() throws Exception {
+        String streams = " https://10.0.0.14:3180/v1/streams/";
+        assertThat(run(AS_APPLICATION + CURL + streams + "orders/records")).isEqualTo("401");
+        assertThat(run(AS_APPLICATION + CURL + "--cert tls/client.pem -X PUT" + streams + "other"))
+                .isEqualTo("403");
+
+        assertThat(refusal("daybook stream list --metadata zk://10.0.0.11/ledgers"))
+                .contains("credentials");
+        assertThat(
+                        refusal(
+                                "daybook stream read orders --set client.tls.certificate=prod/applications/orders/tls/client.pem"))
+                .contains("client/orders", "role");
+    }
+
+    private void checkBackups(ServiceHost host) throws Exception {
+        assertThat(host.wantedBy("timers.target")).containsExactly("daybook-backup.timer");
+        Path backups = Files.createDirectory(host.file("/var/lib/daybook-backups"));
+        for (int minute = 10; minute < 60; minute++) {
+            Files.createFile(backups.resolve("20200101T00%d00Z.backup".formatted(minute)));
         }
-        startServers(hosts.subList(1, 4), scripts(2).get(0));
-        workstation.follow(scripts(3).get(0));
-        startServers(hosts.subList(1, 5), scripts(4).get(0));
-        startServers(hosts.subList(1, 4), scripts(5).get(0));
-        for (String script : scripts(6)) {
-            workstation.follow(script);
-        }
-    }
 
-    /** Returns the code blocks of the manual's section with the number {@code step}. */
-    private static List<String> scripts(int step) throws IOException {
-        String section = Stream.of(Files.readString(ROOT.resolve("docs/operate/production.md"))
-                        .split("\n## ", -1))
-                .filter(text -> text.startsWith(step + ". "))
-                .findFirst()
-                .orElseThrow();
-        return Pattern.compile("(?m)(?:^ {4}.*\n)+")
-                .matcher(section)
-                .results()
-                .map(block -> block.group().stripTrailing().stripIndent() + "\n")
-                .toList();
-    }
+        assertThat(host.launch("daybook-backup.service").waitFor()).isZero();
 
-    private static void copyCertificates(ProductionHost from, ProductionHost to) throws IOException {
-        Path target = Files.createDirectory(to.home().resolve("certificates"));
-        String names = "{authority.pem,metadata-password,*%d.pem}".formatted(to.number());
-        try (var files = Files.newDirectoryStream(from.home().resolve("certificates"), names)) {
-            for (Path file : files) {
-                Files.copy(file, target.resolve(file.getFileName()), StandardCopyOption.COPY_ATTRIBUTES);
-            }
+        try (Stream<Path> files = Files.list(backups)) {
+            List<Path> kept = files.sorted().toList();
+            assertThat(kept).hasSize(48).startsWith(backups.resolve("20200101T001300Z.backup"));
+            assertThat(kept.get(47)).isNotEmptyFile();
         }
     }
 
-    private static void startServers(List<ProductionHost> hosts, String script) throws Exception {
-        for (ProductionHost host : hosts) {
-            host.follow(script);
-        }
-        for (ProductionHost host : hosts) {
-            host.awaitReady();
+    @Test
+    void installsChangedFilesButKeepsChangesOnTheHostAndRefusesOtherDirectories() throws Exception {
+        ServiceHost host = addHost(1);
+        follow(1);
+        String install = "scp -r %1$s/hosts/%2$s 10.0.0.11:; ssh -t 10.0.0.11 %2$s/install.sh";
+        String installOwn = install.formatted("prod", "10.0.0.11");
+        assertThat(refusal(install.formatted("prod", "10.0.0.12"))).contains("does not have that address");
+        Path data = Files.createDirectories(host.file("/var/lib/daybook/bookie"));
+        assertThat(refusal(installOwn)).contains("data in /var/lib/daybook");
+        assertThat(host.file("/etc/daybook")).doesNotExist();
+        Files.delete(data);
+
+        run(installOwn);
+        assertThat(host.wantedBy("multi-user.target"))
+                .containsExactlyInAnyOrder(
+                        "daybook-zookeeper.service", "daybook-bookie.service", "daybook-proxy.service");
+        assertThat(host.wantedBy("daybook-bookie.service")).isEmpty();
+        assertThat(run("ssh -t 10.0.0.11 'systemd-analyze verify /etc/systemd/system/daybook-*.*[er]'"))
+                .doesNotContain("daybook-");
+        assertThat(
+                        run(
+                                "ssh -t 10.0.0.11 'stat -c \"%a %U %G\" /etc/daybook/metadata-password /etc/daybook/tls/* | uniq'"))
+                .isEqualTo("640 root daybook\n");
+
+        Path settings = host.file("/etc/daybook/bookie.yaml");
+        Files.writeString(settings, "memory: 1GiB\n", StandardOpenOption.APPEND);
+        Path certificate = host.file("/etc/daybook/tls/bookie.pem");
+        String expiring = Files.readString(certificate);
+        run("rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod");
+        assertThat(run(installOwn)).contains("keeping /etc/daybook/bookie.yaml").doesNotContain("restart");
+        assertThat(certificate).content().isNotEqualTo(expiring).contains("CERTIFICATE");
+
+        run("echo '# edited' >> prod/hosts/10.0.0.11/bookie.yaml");
+        assertThat(refusal(installOwn)).contains("bookie.yaml was changed both");
+        run("daybook cluster prepare other 10.0.0.11 10.0.0.12 10.0.0.13");
+        assertThat(refusal(install.formatted("other", "10.0.0.11")))
+                .contains("but this machine is host 10.0.0.11 of cluster");
+        assertThat(settings).content().endsWith("memory: 1GiB\n");
+    }
+
+    private ServiceHost addHost(int number) throws Exception {
+        network.addHost(number);
+        Path home = Files.createDirectory(directory.resolve(HostNetwork.address(number)));
+        ServiceHost host = new ServiceHost(number, home, network, Tarball.get(build));
+        hosts.put(number, host);
+        return host;
+    }
+
+    private void follow(int step) throws Exception {
+        for (String script : PAGE.scripts(step)) {
+            run(script);
         }
     }
 
-    /** Makes the host's proxy an owner of streams, which it is not after a restart. The last host has no proxy. */
-    private void moveStreamsTo(int number) throws Exception {
-        if (number < SERVERS.size()) {
-            hosts.get(WORKSTATION)
-                    .follow("bin/daybook proxy move orders/proxied-%1$d 10.0.0.1%1$d:3180 --config admin.yaml"
-                            .formatted(number));
-        }
+    /** Runs a script on the workstation, and returns its output. */
+    private String run(String script) throws Exception {
+        workstation.follow(environment + script);
+        return workstation.lastOutput();
     }
 
-    private void awaitHealthy() {
-        Awaiting.until(
-                "the cluster is healthy",
-                () -> hosts.get(WORKSTATION).exitCode("bin/daybook cluster status --config admin.yaml") == 0);
-    }
-
-    private void record(String event, Duration pause) {
-        System.out.printf("%s: the longest append took %.1f s%n", event, pause.toMillis() / 1000.0);
-        pauses.put(event, pause);
-    }
-
-    private void killServers() throws InterruptedException {
-        for (ProductionHost host : hosts) {
-            host.kill();
-        }
-    }
-
-    /** A {@link FailoverLoad} that runs on the workstation, with the jars of the archive. */
-    private final class Application implements AutoCloseable {
-        private final Path log = directory.resolve("application.log");
-        private final Process process;
-        private final Writer commands;
-        private final BufferedReader responses;
-
-        Application() throws Exception {
-            Path classes = Path.of(FailoverLoad.class
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .toURI());
-            String script = """
-                    exec "$JAVA_HOME/bin/java" $DAYBOOK_JAVA_OPTS -cp 'lib/*:%s' %s "$DAYBOOK_METADATA" \
-                    daybook://10.0.0.11:3180,10.0.0.12:3180,10.0.0.13:3180
-                    """.formatted(classes, FailoverLoad.class.getName());
-            process = hosts.get(WORKSTATION)
-                    .command(script)
-                    .redirectError(log.toFile())
-                    .start();
-            commands = process.outputWriter();
-            responses = process.inputReader();
-        }
-
-        /** Returns the duration of the longest append since the previous call. */
-        Duration awaitRounds(int rounds) throws IOException {
-            return Duration.ofMillis(send(Integer.toString(rounds)));
-        }
-
-        /** Returns the number of records. */
-        long verify() throws IOException {
-            return send("verify");
-        }
-
-        private long send(String command) throws IOException {
-            assertThat(process.isAlive())
-                    .as("the application is running; see %s", log)
-                    .isTrue();
-            commands.write(command + "\n");
-            commands.flush();
-            String response = responses.readLine();
-            assertThat(response).as("the application's response; see %s", log).isNotNull();
-            return Long.parseLong(response);
-        }
-
-        @Override
-        public void close() throws InterruptedException {
-            process.destroyForcibly().waitFor();
-        }
+    private String refusal(String script) throws Exception {
+        assertThat(workstation.exitCode(environment + script)).as(script).isNotZero();
+        return workstation.lastOutput();
     }
 }

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One machine of {@link ProductionClusterTest}: an unpacked archive, and a shell in a network namespace. */
+/** One machine of a {@link HostNetwork}: an unpacked tarball, and a shell in a network namespace. */
 final class ProductionHost {
     private final int number;
     private final Path home;

@@ -56,6 +56,8 @@ public final class Children implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command.line())
                 .redirectError(Redirect.appendTo(log.toFile()))
                 .redirectOutput(output);
+        // That file configures connections to the user's cluster, and the children form a cluster of their own.
+        builder.environment().remove("DAYBOOK_CONFIG");
         environment.forEach(builder.environment()::putIfAbsent);
         Process process = builder.start();
         Child child = new Child(name, process, log);

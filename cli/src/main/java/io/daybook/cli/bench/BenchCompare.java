@@ -322,7 +322,8 @@ final class BenchCompare implements Callable<Integer> {
                     "--size %s exceeds 1MiB, the largest size that the clients of all systems accept".formatted(size));
         }
         double rate = isHalfRate() ? 0 : rate();
-        long windowMax = target.windowMax(client.read().client(), Math.max(1, ledgers), Math.max(1, size.bytes()));
+        long windowMax = target.windowMax(
+                client.readWithoutVariable().client(), Math.max(1, ledgers), Math.max(1, size.bytes()));
         long window = pace.window != null
                 ? pace.window
                 : rate > 0 ? windowMax : Math.min(windowMax, Math.max(ledgers, DEFAULT_WINDOW));

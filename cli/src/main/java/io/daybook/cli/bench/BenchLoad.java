@@ -168,7 +168,7 @@ abstract class BenchLoad implements Callable<Integer> {
         if (rate != null && !(rate > 0)) {
             throw new IllegalArgumentException("a rate of %s appends nothing; use a rate above 0".formatted(rate));
         }
-        long windowMax = target.windowMax(client.read().client(), Math.max(1, logs()), Math.max(1, size.bytes()));
+        long windowMax = target.windowMax(settings().client(), Math.max(1, logs()), Math.max(1, size.bytes()));
         if (window != null && window > windowMax) {
             throw new IllegalArgumentException(
                     "a window of %,d appends of %s is more than the client keeps in flight for %d %ss; use at most %,d, or raise --ledgers"
@@ -212,7 +212,7 @@ abstract class BenchLoad implements Callable<Integer> {
     }
 
     private int call(LoadPlan plan, ShutdownSignal shutdown) throws IOException {
-        ClientOptions.Settings settings = client.read();
+        ClientOptions.Settings settings = settings();
         String uri = wantsTemporaryCluster() ? null : metadata.find(settings.cluster());
         if (uri == null) {
             rejectOptionsForExistingCluster();
@@ -257,6 +257,10 @@ abstract class BenchLoad implements Callable<Integer> {
     }
 
     /** Returns whether the options ask for a temporary cluster. One is also started if no other cluster is found. */
+    private ClientOptions.Settings settings() {
+        return wantsTemporaryCluster() ? client.readWithoutVariable() : client.read();
+    }
+
     private boolean wantsTemporaryCluster() {
         return local || load.data() != null;
     }

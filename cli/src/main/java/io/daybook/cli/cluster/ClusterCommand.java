@@ -5,6 +5,7 @@ import io.daybook.cli.backup.RestoreCommand;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.prepare.PrepareCommand;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
@@ -18,8 +19,9 @@ import picocli.CommandLine.Option;
 /** {@code daybook cluster …}: initializes and administers the cluster as a whole. */
 @Command(
         name = "cluster",
-        description = "Initializes, audits and administers the cluster as a whole.",
+        description = "Prepares, initializes, audits and administers the cluster as a whole.",
         subcommands = {
+            PrepareCommand.class,
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
             EnableCommand.class,

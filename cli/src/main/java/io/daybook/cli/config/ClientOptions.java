@@ -2,6 +2,7 @@ package io.daybook.cli.config;
 
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
+import io.daybook.base.config.WrittenValue;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -12,11 +13,13 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.writer.WriterConfig;
 import io.daybook.zookeeper.ZooKeeperConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -25,10 +28,13 @@ import picocli.CommandLine.Option;
  * {@code --set}.
  */
 public final class ClientOptions {
+    private static final String VARIABLE = "DAYBOOK_CONFIG";
+
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "configuration file; this command uses its 'client' and 'metadata' sections")
+            description =
+                    "configuration file; this command uses its 'client' and 'metadata' sections (default: $DAYBOOK_CONFIG)")
     private @Nullable Path file;
 
     @Option(
@@ -54,11 +60,36 @@ public final class ClientOptions {
     public static Settings of(Map<String, String> settings) {
         ClientOptions options = new ClientOptions();
         options.settings = settings;
-        return options.read();
+        return options.readWithoutVariable();
+    }
+
+    /** Returns the configuration file that {@code DAYBOOK_CONFIG} names, or null. */
+    public static @Nullable Path fileOfVariable() {
+        String name = WrittenValue.plain(Objects.requireNonNullElse(System.getenv(VARIABLE), ""));
+        if (name.isEmpty()) {
+            return null;
+        }
+        Path named = Path.of(name);
+        if (!Files.exists(named) || Files.isDirectory(named)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "%s is %s, which is not a file; set it to the absolute path of a configuration file, or unset it"
+                            .formatted(VARIABLE, name));
+        }
+        return named;
     }
 
     /** Reads the settings. If some are invalid, the exception lists all problems. */
     public Settings read() {
+        return read(file != null ? file : fileOfVariable());
+    }
+
+    /** Reads the settings for a temporary cluster, to which the file that selects the user's cluster does not apply. */
+    public Settings readWithoutVariable() {
+        return read(file);
+    }
+
+    private Settings read(@Nullable Path file) {
         for (String key : settings.keySet()) {
             if (!ConfigOptions.isClientSetting(key) && !key.startsWith("metadata.")) {
                 throw new CommandFailure(

@@ -65,7 +65,7 @@ public final class DemoCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        ClientConfig config = client.read().client();
+        ClientConfig config = client.readWithoutVariable().client();
         DemoRecords input = DemoRecords.find();
         // The ShutdownSignal is closed last, so that the cluster's files are deleted before the process exits.
         try (ShutdownSignal shutdown = new ShutdownSignal();

@@ -57,7 +57,7 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * <p>Its directory holds the CA's certificate and key, and one PEM file with key and certificate for each peer.
  * Existing files are never overwritten, and all files are readable only by their owner.
  */
-final class CertificateAuthority {
+public final class CertificateAuthority {
     private static final Duration CA_VALIDITY = Duration.ofDays(3650);
     // Certificates are backdated by this much, because the clocks of other machines may be behind.
     private static final Duration CLOCK_SKEW = Duration.ofHours(1);
@@ -81,7 +81,7 @@ final class CertificateAuthority {
     record Issued(PeerName peer, Path file, Instant until) {}
 
     /** Opens the CA in {@code directory}, or creates one if there is none. */
-    static CertificateAuthority openOrCreate(Path directory, String cluster) {
+    public static CertificateAuthority openOrCreate(Path directory, String cluster) {
         try {
             Directories.create(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -151,7 +151,7 @@ final class CertificateAuthority {
     }
 
     /** Returns the path of the CA certificate, which peers must trust. */
-    static Path certificateOf(Path directory) {
+    public static Path certificateOf(Path directory) {
         return directory.resolve("authority.pem");
     }
 
@@ -174,17 +174,42 @@ final class CertificateAuthority {
             throw exists(file);
         }
         Instant now = now();
-        Instant until = earlier(now.plus(validity), certificate.getNotAfter().toInstant());
+        Instant until = expiry(now, validity);
+        try {
+            write(file, keyAndCertificate(peer, hosts, now, until));
+        } catch (IOException unwritable) {
+            throw failed(file, unwritable);
+        }
+        return new Issued(peer, file, until);
+    }
+
+    /** Creates the key and certificate of one peer, as {@link #issue} does, but returns the content of its file. */
+    public String issuePem(String kind, String name, List<String> hosts, Duration validity) {
+        Instant now = now();
+        return keyAndCertificate(new PeerName(cluster, kind, name), hosts, now, expiry(now, validity));
+    }
+
+    /** Returns the validity that the option {@code --days} specifies, or fails with a usage error. */
+    public static Duration validity(int days) {
+        if (days < 1 || days > CA_VALIDITY.toDays()) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--days is %d but must be between 1 and %d".formatted(days, CA_VALIDITY.toDays()));
+        }
+        return Duration.ofDays(days);
+    }
+
+    private Instant expiry(Instant now, Duration validity) {
+        return earlier(now.plus(validity), certificate.getNotAfter().toInstant());
+    }
+
+    private String keyAndCertificate(PeerName peer, List<String> hosts, Instant now, Instant until) {
         try {
             KeyPair pair = newPair();
             X509Certificate issued = certify(peer, hosts, pair, now, until);
-            write(file, pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", issued.getEncoded()));
-        } catch (IOException unwritable) {
-            throw failed(file, unwritable);
-        } catch (GeneralSecurityException failure) {
+            return pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", issued.getEncoded());
+        } catch (IOException | GeneralSecurityException failure) {
             throw new IllegalStateException("this JVM cannot create certificates", failure);
         }
-        return new Issued(peer, file, until);
     }
 
     private X509Certificate certify(PeerName peer, List<String> hosts, KeyPair pair, Instant now, Instant until)
@@ -257,7 +282,8 @@ final class CertificateAuthority {
         return one.isBefore(other) ? one : other;
     }
 
-    private static Path keyOf(Path directory) {
+    /** Returns the path of the private key of the CA. */
+    public static Path keyOf(Path directory) {
         return directory.resolve("authority-key.pem");
     }
 

@@ -68,9 +68,7 @@ public final class TlsCommand extends CommandGroup {
 
         @Override
         public Integer call() {
-            if (days < 1 || days > 3650) {
-                throw new CommandFailure(ExitCode.USAGE, "--days is %d but must be between 1 and 3650".formatted(days));
-            }
+            Duration validity = CertificateAuthority.validity(days);
             List<PeerRequest> requests = new ArrayList<>();
             for (String peer : peers.isEmpty() ? List.of("client/admin") : peers) {
                 requests.add(parse(peer));
@@ -78,8 +76,7 @@ public final class TlsCommand extends CommandGroup {
             CertificateAuthority authority = CertificateAuthority.openOrCreate(directory, cluster);
             Table<CertificateRow> table = new Table<>(CertificateRow.class);
             for (PeerRequest each : requests) {
-                CertificateAuthority.Issued issued =
-                        authority.issue(each.kind, each.name, each.hosts, Duration.ofDays(days));
+                CertificateAuthority.Issued issued = authority.issue(each.kind, each.name, each.hosts, validity);
                 table.add(new CertificateRow(
                         issued.peer().toString(),
                         issued.file().toString(),

@@ -1,0 +1,95 @@
+#!/bin/sh
+# Installs the files of this directory on {{host}}, and starts its services. Run it there as root, after installing
+# Daybook. Run it again to install changed files, such as renewed certificates. Files that you changed on the host are kept.
+set -eu
+cd "$(dirname "$0")"
+PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+
+host={{host}}
+bind={{bind}}
+identity="host $host of cluster {{cluster}}"
+# The identity, and the checksum of each file as it was last installed.
+record=/etc/daybook/installed
+
+fail() { echo "install.sh: $*" >&2; exit 1; }
+checksum() { [ ! -f "$1" ] || sha256sum <"$1" | cut -d' ' -f1; }
+recorded() { [ ! -f "$record" ] || awk -v file="$1" '$2 == file { print $1 }' "$record"; }
+target() { case $1 in systemd/*) echo "/etc/systemd/system/${1#systemd/}" ;; *) echo "/etc/daybook/$1" ;; esac; }
+
+[ $# -eq 0 ] || fail "this script takes no arguments"
+[ "$(id -u)" -eq 0 ] || fail "run this script as root, for example with sudo"
+command -v daybook >/dev/null ||
+    fail "daybook is not installed; install the Debian package, or link bin/daybook of the tarball into /usr/local/bin"
+case $bind in
+    0.0.0.0 | 127.*) ;;
+    *) hostname -I | grep -qwF "$bind" || fail "this directory is for $host, and this machine does not have that address" ;;
+esac
+if [ -f "$record" ]; then
+    [ "$(head -n 1 "$record")" = "$identity" ] ||
+        fail "this directory is for $identity, but this machine is $(head -n 1 "$record"); to reuse the machine, disable its services, and move $record and its data away"
+elif [ -n "$(ls -A /var/lib/daybook 2>/dev/null)" ] || ls /etc/systemd/system/multi-user.target.wants/daybook-* >/dev/null 2>&1; then
+    fail "this machine has enabled Daybook services, or data in /var/lib/daybook; to reuse it, disable the services, and move the data away"
+fi
+
+files=
+for file in $(find . -type f ! -name install.sh ! -name '.*' | cut -c3- | sort); do
+    # A package's own units are left to the package, which updates them.
+    case $file in systemd/*) [ ! -f "/lib/systemd/system/${file#systemd/}" ] || continue ;; esac
+    files="$files $file"
+done
+for file in {{files}}; do
+    [ -f "$file" ] || fail "$file is missing; run 'cluster prepare' again, and copy the whole directory"
+done
+
+changed=
+for file in $files; do
+    new=$(checksum "$file") present=$(checksum "$(target "$file")") last=$(recorded "$file")
+    if [ "$new" = "$present" ]; then
+        continue
+    elif [ -z "$present" ] || [ -z "$last" ] || [ "$present" = "$last" ]; then
+        changed="$changed $file"
+    elif [ "$new" = "$last" ]; then
+        echo "keeping $(target "$file"), which was changed on this host"
+    else
+        fail "$file was changed both in this directory and on this host; make it equal to $(target "$file"), or delete that file"
+    fi
+done
+
+getent passwd daybook >/dev/null ||
+    useradd --system --user-group --home-dir /var/lib/daybook --shell /usr/sbin/nologin daybook
+setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
+    fail "the user daybook cannot run Daybook; install Java 17 or later, and unpack the tarball where all users can read it, such as /opt"
+
+install -d -m 755 /etc/daybook /etc/daybook/tls
+for file in $changed; do
+    case $file in systemd/*) access="-m 644" ;; *) access="-m 640 -g daybook" ;; esac
+    # Running servers reload some of these files, so each is replaced in one step.
+    # shellcheck disable=SC2086 # the options are split into words on purpose
+    install -D $access "$file" "$(target "$file").new"
+    mv -f "$(target "$file").new" "$(target "$file")"
+    [ ! -f "$record" ] || echo "installed $(target "$file")"
+done
+first=$([ -f "$record" ] || echo yes)
+{
+    echo "$identity"
+    for file in $files; do echo "$(checksum "$file") $file"; done
+} >"$record.new"
+mv -f "$record.new" "$record"
+
+units="{{units}}"
+# shellcheck disable=SC2086
+systemctl --quiet enable $units
+# A bookie's unit enables a janitor, which the proxy already contains.
+systemctl --quiet disable daybook-janitor.service
+if [ -d /run/systemd/system ]; then
+    systemctl daemon-reload
+    # shellcheck disable=SC2086
+    systemctl start $units
+    echo "running: $units"
+else
+    echo "systemd is not running; these units start at the next boot: $units"
+fi
+case $first$changed in
+    yes*) ;;
+    *.yaml* | *.service*) echo "restart the services whose configuration has changed, one host at a time" ;;
+esac
