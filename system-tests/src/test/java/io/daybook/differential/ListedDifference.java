@@ -2,7 +2,7 @@ package io.daybook.differential;
 
 import java.util.Arrays;
 
-/** The exemptions of the comparison. Each quotes its line under "Differences from Kafka" in docs/develop/kafka.md. */
+/** The exemptions of the comparison. Each quotes a line of "Differences from Kafka" in docs/reference/kafka.md. */
 public enum ListedDifference {
     TRANSACTIONS("There are no transactions", absentCalls(".*(TXN|TRANSACTIONS).*")),
     OTHER_GROUPS("Share groups, streams groups", absentCalls(".*SHARE_.*|STREAMS_GROUP_.*")),

@@ -55,7 +55,7 @@ final class KafkaDifferentialTest {
 
     @Test
     void theManualListsEveryExemption() throws IOException {
-        String manual = Files.readString(Path.of("../docs/develop/kafka.md"));
+        String manual = Files.readString(Path.of("../docs/reference/kafka.md"));
         int start = manual.indexOf("## Differences from Kafka");
         String list = manual.substring(start, manual.indexOf("\n## ", start)).replaceAll("\\s+", " ");
 

@@ -81,7 +81,7 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
     static Disconnect notSupported(String clientId, short id, short version) {
         return new Disconnect(
                 Reason.UNSUPPORTED,
-                "the client '%s' requested %s, which Daybook does not support; see docs/develop/kafka.md"
+                "the client '%s' requested %s, which Daybook does not support; see docs/reference/kafka.md"
                         .formatted(clientId, describe(id, version)));
     }
 
