@@ -36,6 +36,9 @@ final class KafkaMigrationGuide {
 
     KafkaMigrationGuide(Path directory, String kafka, String daybook) throws IOException, InterruptedException {
         writeLaunchers(Files.createDirectories(directory.resolve("bin")));
+        for (String script : List.of("end-offsets.sh", "caught-up.sh", "fill-offsets.sh", "compare.sh")) {
+            Files.copy(GUIDE.resolveSibling(script), directory.resolve(script));
+        }
         String text = Files.readString(GUIDE)
                 .replace("kafka.example.com:9092", kafka)
                 .replace("daybook.example.com:9092", daybook);
