@@ -2,7 +2,7 @@
  * Implements {@code daybook bench failover}, which measures how long clients pause when servers fail.
  *
  * <p>{@link io.daybook.benchmarks.failover.FailoverBenchmark} is the entry point. Its method is described in
- * docs/reference/benchmarks.md.
+ * docs/internals/benchmarking.md.
  */
 @NullMarked
 package io.daybook.benchmarks.failover;
