@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 final class UnsupportedDefaultsTest {
     /**
-     * The methods that the proxy client does not implement (see docs/develop/java.md). All but the first two are
+     * The methods that the proxy client lacks (see docs/reference/java-client.md). All but the first two are
      * internal.
      */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(

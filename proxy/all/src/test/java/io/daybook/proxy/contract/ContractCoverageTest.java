@@ -119,7 +119,7 @@ class ContractCoverageTest {
 
     @Test
     void documentsEveryMethodThatProxyClientLacks() throws ReflectiveOperationException, IOException {
-        String manual = Files.readString(Path.of("../../docs/develop/java.md"));
+        String manual = Files.readString(Path.of("../../docs/reference/java-client.md"));
         for (Map.Entry<Class<?>, String> api : IMPLEMENTATIONS.entrySet()) {
             Class<?> implementation = Class.forName("io.daybook.proxy.client." + api.getValue());
             for (Method method : apiMethods(api.getKey()).toList()) {

@@ -12,7 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Encodes one response in the format {@code text/event-stream}; docs/develop/http.md describes the events. All data is
+ * Encodes one response in the format {@code text/event-stream}; see docs/develop/events.md for the events. All data is
  * JSON on one line, so line breaks in records cannot end an event.
  *
  * <p>The first block of a response always contains an {@code id} field. Without that field, a client that follows the

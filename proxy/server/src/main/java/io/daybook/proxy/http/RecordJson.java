@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JSON form of a record, shared by the HTTP API and the command line's NDJSON format. It is described in
- * docs/develop/http.md. {@link #parse} accepts everything that {@link #toBytes} writes, and returns the same content.
+ * docs/reference/http.md. {@link #parse} accepts everything that {@link #toBytes} writes, and returns the same content.
  */
 public final class RecordJson {
     private static final String BASE64_SUFFIX = "Base64";

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The contract of docs/develop/http.md, as seen by a client that parses events exactly as the standard says. */
+/** The contract of docs/develop/events.md, as seen by a client that parses events exactly as the standard says. */
 class EventStreamTest {
     private static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The contract of docs/develop/http.md, as a plain HTTP client sees it. */
+/** The contract of docs/reference/http.md, as a plain HTTP client sees it. */
 class HttpApiTest {
     private static final HttpClient CLIENT =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
