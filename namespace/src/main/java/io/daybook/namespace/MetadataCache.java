@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 
 /**
  * A proxy's cache of stream metadata, kept current by watches, so that it can serve the streams in use without requests
- * to the metadata store. It also reports changes to other caches. The rules are in docs/operate/proxy.md.
+ * to the metadata store. It also reports changes to other caches. The rules are in docs/internals/architecture.md.
  *
  * <p>Thread safety: thread-safe.
  *

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Challenges and evicts other processes. The metadata store is the witness: a process that can still write its registration is not evicted,
- * even if no peer can reach it. The protocol is described in docs/operate/failover.md.
+ * even if no peer can reach it. The protocol is described in docs/internals/architecture.md.
  *
  * <p>Thread safety: confined to the loop.
  */

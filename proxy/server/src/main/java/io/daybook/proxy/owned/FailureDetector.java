@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects failed proxies. Pings the three proxies that follow this one in a ring ordered by address. A suspect is
  * challenged through the metadata store, and evicted unless it responds there. Each step gets half of the failure
- * timeout. A wrong suspicion costs only a takeover, because fencing ensures safety. See docs/operate/failover.md.
+ * timeout. A wrong suspicion costs only a takeover, because fencing ensures safety. See docs/internals/architecture.md.
  *
  * <p>Thread safety: confined to the main loop, except {@link #isStalled} and {@link #close}.
  */
