@@ -83,7 +83,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is running without {{ $labels.directory }}, whose disk has failed"
-          action: Replace the disk, then restart the bookie with `--set bookie.accept-data-loss=true`.
+          action: Replace the disk, and let the bookie rejoin; see docs/operate/repair.md#when-a-disk-dies.
 
       # Only busy journals are compared. An idle journal reports a latency of 0, and a few syncs have no useful median.
       - alert: DaybookSlowDisk

@@ -163,7 +163,7 @@ tests:
           - exp_labels: {instance: b1, directory: /d, severity: critical}
             exp_annotations:
               summary: "b1 is running without /d, whose disk has failed"
-              action: "Replace the disk, then restart the bookie with `--set bookie.accept-data-loss=true`."
+              action: "Replace the disk, and let the bookie rejoin; see docs/operate/repair.md#when-a-disk-dies."
       - {alertname: DaybookNoRoom, eval_time: 8m, exp_alerts: []}
       - alertname: DaybookNoRoom
         eval_time: 15m

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ShellCheck {
     /** Programs of other projects, whose options are not checked. Any other unknown program is an error. */
     private static final Pattern OTHER_PROGRAMS = Pattern.compile(
-            "\\[|apt|awk|cat|cd|cmp|cp|cut|diff|echo|editor|git|grep|gzip|head|jq|kill|mkdir|mv|openssl|printf|read|rm|rmdir|scp|sed|seq|sleep|sort"
+            "\\[|apt|awk|cat|cd|cmp|cp|cut|diff|echo|editor|git|grep|gzip|head|jq|kill|ln|mkdir|mv|openssl|printf|read|rm|rmdir|scp|sed|seq|sleep|sort"
                     + "|source|ssh|init\\.sh|tail|tar|touch|tr|umask|unset|wc|kcat|openapi-generator-cli|(kafka|connect)-[a-z-]+\\.sh|bookkeeper|dlog|pulsar(-admin)?");
 
     private final Map<String, String> variables = new HashMap<>();

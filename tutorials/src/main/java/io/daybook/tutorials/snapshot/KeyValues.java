@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.Properties;
 
+// region machine
 /** The state of a key-value store. A command sets a key, or deletes it, and returns the previous value. */
 public final class KeyValues implements StateMachine<String> {
     private final Properties values = new Properties();
@@ -33,3 +34,4 @@ public final class KeyValues implements StateMachine<String> {
         return values.getProperty(key, "");
     }
 }
+// endregion

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Reads token keys from files, in the formats that docs/operate/proxy-access.md lists. A file with a private key or a
+ * Reads token keys from files, in the formats that docs/reference/security.md lists. A file with a private key or a
  * secret must be accessible only to its owner. Error messages contain the file's name, but never its contents.
  */
 public final class KeyFiles {

@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the table of permissions in docs/operate/proxy-access.md with stock clients. Each operation must succeed with
+ * Checks the table of permissions in docs/reference/security.md with stock clients. Each operation must succeed with
  * only its permissions, and must fail with all permissions but one of them.
  */
 @Tag("kafka")
