@@ -138,10 +138,12 @@ class ProductionClusterTest {
 
         assertThat(refusal("daybook stream list --metadata zk://10.0.0.11/ledgers"))
                 .contains("credentials");
-        assertThat(
-                        refusal(
-                                "daybook stream read orders --set client.tls.certificate=prod/applications/orders/tls/client.pem"))
-                .contains("client/orders", "role");
+        String certificate = ".tls.certificate=prod/applications/orders/tls/client.pem";
+        assertThat(refusal("daybook stream read orders --set metadata" + certificate)).contains("certificate");
+        assertThat(refusal("daybook stream append direct --create --set client.stream.repair-give-up=1s --set client" + certificate + " <alice.token")).contains("bookie");
+
+        run("daybook access deny client/orders --streams .groups/orders");
+        assertThat(run("prod/admin/init.sh; daybook access list")).contains("was initialized").doesNotContain(".groups");
     }
 
     private void checkBackups(ServiceHost host) throws Exception {
@@ -170,9 +172,11 @@ class ProductionClusterTest {
         Path data = Files.createDirectories(host.file("/var/lib/daybook/bookie"));
         assertThat(refusal(installOwn)).contains("data in /var/lib/daybook");
         assertThat(host.file("/etc/daybook")).doesNotExist();
-        Files.delete(data);
+        Files.move(data, data.resolveSibling("lost+found"));
+        Files.writeString(Files.createDirectory(host.file("/etc/daybook")).resolve("proxy.yaml"), "# by hand");
 
         run(installOwn);
+        assertThat(host.file("/etc/daybook/proxy.yaml.orig")).hasContent("# by hand");
         assertThat(host.wantedBy("multi-user.target"))
                 .containsExactlyInAnyOrder(
                         "daybook-zookeeper.service", "daybook-bookie.service", "daybook-proxy.service");
@@ -188,9 +192,10 @@ class ProductionClusterTest {
         Files.writeString(settings, "memory: 1GiB\n", StandardOpenOption.APPEND);
         Path certificate = host.file("/etc/daybook/tls/bookie.pem");
         String expiring = Files.readString(certificate);
-        run("rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod");
+        run("rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod; ssh -t 10.0.0.11 'systemctl disable daybook-zookeeper'");
         assertThat(run(installOwn)).contains("keeping /etc/daybook/bookie.yaml").doesNotContain("restart");
         assertThat(certificate).content().isNotEqualTo(expiring).contains("CERTIFICATE");
+        assertThat(host.wantedBy("multi-user.target")).doesNotContain("daybook-zookeeper.service");
 
         run("echo '# edited' >> prod/hosts/10.0.0.11/bookie.yaml");
         assertThat(refusal(installOwn)).contains("bookie.yaml was changed both");

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
         name = "bench",
         description = {
             "Runs benchmarks, and verifies that the data read back matches the acknowledged appends.",
-            "A benchmark uses the cluster given by --metadata or $DAYBOOK_METADATA, or the running dev cluster. If there is none, or with --local or --data, it starts a temporary cluster of separate processes."
+            "A benchmark uses the cluster given by --metadata, --config, $DAYBOOK_METADATA or $DAYBOOK_CONFIG, or the running dev cluster. If there is none, or with --local or --data, it starts a temporary cluster of separate processes."
         },
         subcommands = {
             BenchCommand.Write.class,

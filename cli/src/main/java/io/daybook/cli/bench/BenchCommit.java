@@ -77,6 +77,7 @@ final class BenchCommit implements Callable<Integer> {
             throw new CommandFailure(ExitCode.USAGE, "--commits and --rounds must be 1 or more");
         }
         ClientOptions.Settings settings = client.read();
+        client.reportVariable();
         String uri = metadata.choose(settings.cluster());
         String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
         try (Connection connection = Connection.open(uri, settings.client(), settings.streams(), settings.archive());

@@ -216,6 +216,8 @@ abstract class BenchLoad implements Callable<Integer> {
         String uri = wantsTemporaryCluster() ? null : metadata.find(settings.cluster());
         if (uri == null) {
             rejectOptionsForExistingCluster();
+        } else {
+            client.reportVariable();
         }
         long volume = plan.volume() == Long.MAX_VALUE ? 0 : plan.volume();
         try (BenchCluster cluster = BenchCluster.open(uri, serverPids, load.data(), load.replication(), volume);

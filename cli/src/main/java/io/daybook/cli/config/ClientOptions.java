@@ -84,6 +84,14 @@ public final class ClientOptions {
         return read(file != null ? file : fileOfVariable());
     }
 
+    /** Reports on standard error if the settings come from {@code DAYBOOK_CONFIG}, which is easily overlooked. */
+    public void reportVariable() {
+        Path named = file == null ? fileOfVariable() : null;
+        if (named != null) {
+            System.err.println("using " + named + " from " + VARIABLE);
+        }
+    }
+
     /** Reads the settings for a temporary cluster, to which the file that selects the user's cluster does not apply. */
     public Settings readWithoutVariable() {
         return read(file);

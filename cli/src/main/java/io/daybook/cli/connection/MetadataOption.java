@@ -37,8 +37,8 @@ public final class MetadataOption {
         if (found == null) {
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
-                    "no cluster is selected and no dev cluster is running; start one with 'daybook dev', or select one with --metadata or "
-                            + VARIABLE);
+                    "no cluster is selected and no dev cluster is running; start one with 'daybook dev', or select one with --config, --metadata, DAYBOOK_CONFIG or "
+ + VARIABLE);
         }
         return found;
     }

@@ -27,13 +27,19 @@ import java.util.stream.Collectors;
  * Writes the directories of a prepared cluster. Existing files are kept, so an operator can edit them, or delete one to
  * have it written again.
  *
- * <p>The authority, the ZooKeeper password and the token keys are created once. All other files are derived from them
+ * <p>Applications have an authority of their own, which only the proxies trust. ZooKeeper lets every client that it
+ * accepts create nodes, so an application could otherwise plant access rules before the cluster is initialized.
+ *
+ * <p>The authorities, the ZooKeeper password and the token keys are created once. All other files are derived from them
  * and from the plan.
  */
 final class ClusterFiles {
     static final String ADMIN = "admin";
 
     private static final String CLUSTER = "daybook";
+    private static final String AUTHORITY = "authority";
+    private static final String APPLICATION_AUTHORITY = "authority/applications";
+    private static final String PROXY_AUTHORITIES = "tls/proxy-authorities.pem";
     private static final String PASSWORD = "metadata-password";
     private static final String TOKEN_KEY = "tokens.key";
     private static final String PUBLIC_TOKEN_KEY = "tokens.key.pub";
@@ -44,6 +50,7 @@ final class ClusterFiles {
     private final Duration validity;
     private final PrivateDirectory admin;
     private final CertificateAuthority authority;
+    private final CertificateAuthority applicationAuthority;
 
     /** Opens the secrets of the cluster in {@code root}, or creates them if no host has been given any yet. */
     ClusterFiles(Path root, ClusterPlan plan, Duration validity) {
@@ -51,7 +58,8 @@ final class ClusterFiles {
         this.plan = plan;
         this.validity = validity;
         this.admin = new PrivateDirectory(root.resolve(ADMIN));
-        this.authority = CertificateAuthority.openOrCreate(authorityOf(root), CLUSTER);
+        this.authority = CertificateAuthority.openOrCreate(root.resolve(AUTHORITY), CLUSTER);
+        this.applicationAuthority = CertificateAuthority.openOrCreate(root.resolve(APPLICATION_AUTHORITY), CLUSTER, "Daybook applications");
         admin.add(PASSWORD, () -> "daybook:" + HexFormat.of().formatHex(TokenKey.newSecret()) + "\n");
         if (!admin.has(PUBLIC_TOKEN_KEY)) {
             TokenKey.Pair pair = TokenKey.newPair();
@@ -67,8 +75,11 @@ final class ClusterFiles {
             return;
         }
         for (Path file : List.of(
-                CertificateAuthority.keyOf(authorityOf(root)),
-                CertificateAuthority.certificateOf(authorityOf(root)),
+                CertificateAuthority.keyOf(root.resolve(AUTHORITY)),
+CertificateAuthority.certificateOf(root.resolve(AUTHORITY)),
+CertificateAuthority.keyOf(root.resolve(APPLICATION_AUTHORITY)),
+CertificateAuthority.certificateOf(root.resolve(APPLICATION_AUTHORITY)),
+
                 admin.resolve(PASSWORD),
                 admin.resolve(PUBLIC_TOKEN_KEY))) {
             if (!Files.exists(file)) {
@@ -78,10 +89,6 @@ final class ClusterFiles {
                                 .formatted(file));
             }
         }
-    }
-
-    private static Path authorityOf(Path root) {
-        return root.resolve("authority");
     }
 
     static Path hostDirectory(Path root, String host) {
@@ -100,7 +107,7 @@ final class ClusterFiles {
                         admin.path().toAbsolutePath().normalize().toString().replace("'", "''"),
                 "hosts", String.join(" ", hosts),
                 "application", plan.applications().get(0));
-        addCertificate(admin, PeerName.CLIENT, ADMIN, List.of());
+        addCertificate(admin, authority, PeerName.CLIENT, ADMIN, List.of());
         admin.add("daybook.yaml", () -> fill("daybook.yaml", values));
         admin.add("init.sh", () -> fill("init.sh", values));
         return admin;
@@ -110,7 +117,7 @@ final class ClusterFiles {
     PrivateDirectory writeApplication(String name, List<String> hosts) {
         PrivateDirectory directory = new PrivateDirectory(applicationDirectory(root, name));
         Map<String, String> values = Map.of("brokers", join(hosts, ",", host -> host + ":9092"));
-        addCertificate(directory, PeerName.CLIENT, name, List.of());
+        addCertificate(directory, applicationAuthority, PeerName.CLIENT, name, List.of());
         for (String file : List.of("kafka.properties", "librdkafka.conf")) {
             directory.add(file, () -> fill(file, values));
         }
@@ -121,16 +128,16 @@ final class ClusterFiles {
         PrivateDirectory directory = new PrivateDirectory(hostDirectory(root, host));
         Map<String, String> servers = new LinkedHashMap<>();
         if (plan.members().contains(host)) {
-            servers.put(PeerName.ZOOKEEPER, "z" + plan.number(host));
+            servers.put(PeerName.ZOOKEEPER, "z" + plan.member(host));
         }
         servers.put(PeerName.BOOKIE, plan.bookie(host));
         servers.put(PeerName.PROXY, "p" + plan.number(host));
 
         List<String> units = new ArrayList<>();
         List<String> templates = new ArrayList<>(List.of("bookie.rules", "systemd/daybook-janitor.service"));
-        List<String> files = new ArrayList<>(List.of(PASSWORD, PUBLIC_TOKEN_KEY, "tls/authority.pem"));
+        List<String> files = new ArrayList<>(List.of(PASSWORD, PUBLIC_TOKEN_KEY, PROXY_AUTHORITIES, "tls/authority.pem"));
         servers.forEach((kind, name) -> {
-            files.add(addCertificate(directory, kind, name, List.of(host)));
+            files.add(addCertificate(directory, authority, kind, name, List.of(host)));
             templates.add(kind + ".yaml");
             units.add("daybook-" + kind + ".service");
         });
@@ -146,11 +153,12 @@ final class ClusterFiles {
                 "host", host,
                 // A machine often resolves its own name to a loopback address, at which no other machine reaches it.
                 "bind", ClusterPlan.isAddress(host) ? host : "0.0.0.0",
-                "number", Integer.toString(plan.number(host)),
-                "members", join(plan.members(), ", ", member -> plan.number(member) + "=" + member),
+                "number", Integer.toString(plan.member(host)),
+                "members", join(plan.members(), ", ", member -> plan.member(member) + "=" + member),
                 "ensemble", ensemble(),
                 "units", String.join(" ", units),
                 "files", String.join(" ", files));
+        directory.add(PROXY_AUTHORITIES, () -> certificateOf(AUTHORITY) + certificateOf(APPLICATION_AUTHORITY));
         directory.add(PASSWORD, () -> admin.read(PASSWORD));
         directory.add(PUBLIC_TOKEN_KEY, () -> admin.read(PUBLIC_TOKEN_KEY));
         templates.forEach(file -> directory.add(file, () -> fill(file.replace("systemd/", ""), values)));
@@ -164,11 +172,15 @@ final class ClusterFiles {
     }
 
     /** Adds a peer's certificate and that of the authority, and returns the name of the peer's file. */
-    private String addCertificate(PrivateDirectory directory, String kind, String name, List<String> hosts) {
+    private String addCertificate(PrivateDirectory directory, CertificateAuthority issuer, String kind, String name, List<String> hosts) {
         String file = "tls/" + kind + ".pem";
-        directory.add("tls/authority.pem", () -> new PrivateDirectory(authorityOf(root)).read("authority.pem"));
-        directory.add(file, () -> authority.issuePem(kind, name, hosts, validity));
+        directory.add("tls/authority.pem", () -> certificateOf(AUTHORITY));
+        directory.add(file, () -> issuer.issuePem(kind, name, hosts, validity));
         return file;
+    }
+
+    private String certificateOf(String directory) {
+        return new PrivateDirectory(root.resolve(directory)).read("authority.pem");
     }
 
     private String ensemble() {

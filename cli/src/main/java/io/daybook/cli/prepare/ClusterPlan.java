@@ -10,13 +10,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The hosts and applications of a prepared cluster. Both lists only grow, because a host's position is the id of its
- * bookie and of its ZooKeeper server.
+ * The hosts and applications of a prepared cluster. The list of hosts only grows, because a host's position is the id of
+ * its bookie.
  *
  * @param id a random id, by which a host recognizes the files of another cluster
  * @param hosts host names or IPv4 addresses; a host that is listed again has a new bookie
+ * @param members the hosts of the ZooKeeper servers, in the order of their ids
  */
-record ClusterPlan(String id, List<String> hosts, List<String> applications) {
+record ClusterPlan(String id, List<String> hosts, List<String> members, List<String> applications) {
     static final String FILE = "cluster.properties";
 
     /** The size of the ZooKeeper ensemble, which is also the number of bookies that a stream needs by default. */
@@ -36,10 +37,13 @@ record ClusterPlan(String id, List<String> hosts, List<String> applications) {
         }
         hosts.forEach(ClusterPlan::checkHost);
         applications.forEach(ClusterPlan::checkApplication);
-        if (hosts.stream().limit(HOSTS_MIN).distinct().count() < HOSTS_MIN) {
+        if (Set.copyOf(hosts).size() < HOSTS_MIN) {
             throw new IllegalArgumentException(
                     "a new cluster needs at least %d hosts, but has %d; for a cluster on one machine, use 'daybook dev'"
                             .formatted(HOSTS_MIN, Set.copyOf(hosts).size()));
+        }
+        if (!hosts.containsAll(members) || Set.copyOf(members).size() < members.size()) {
+            throw new IllegalArgumentException("the ZooKeeper servers %s must be different hosts of the cluster".formatted(members));
         }
     }
 
@@ -68,7 +72,7 @@ record ClusterPlan(String id, List<String> hosts, List<String> applications) {
     }
 
     static ClusterPlan create(List<String> hosts, String application) {
-        return new ClusterPlan("%016x".formatted(new SecureEntropy().nextLong()), hosts, List.of(application));
+        return new ClusterPlan("%016x".formatted(new SecureEntropy().nextLong()), hosts, hosts.stream().limit(HOSTS_MIN).toList(), List.of(application));
     }
 
     /** Parses the result of {@link #format}. */
@@ -76,7 +80,7 @@ record ClusterPlan(String id, List<String> hosts, List<String> applications) {
         Properties properties = new Properties();
         properties.load(new StringReader(text));
         return new ClusterPlan(
-                properties.getProperty("id", "").strip(), list(properties, "hosts"), list(properties, "applications"));
+                properties.getProperty("id", "").strip(), list(properties, "hosts"), list(properties, "zookeeper"), list(properties, "applications"));
     }
 
     private static List<String> list(Properties properties, String key) {
@@ -90,13 +94,14 @@ record ClusterPlan(String id, List<String> hosts, List<String> applications) {
                 # Written by 'cluster prepare'. Keep the order of the hosts: it gives their servers' ids.
                 id=%s
                 hosts=%s
+                zookeeper=%s
                 applications=%s
-                """.formatted(id, String.join(",", hosts), String.join(",", applications));
+                """.formatted(id, String.join(",", hosts), String.join(",", members), String.join(",", applications));
     }
 
     /** Returns this plan with those hosts and applications that it lacks. */
     ClusterPlan with(List<String> moreHosts, List<String> moreApplications) {
-        return new ClusterPlan(id, extend(hosts, moreHosts), extend(applications, moreApplications));
+        return new ClusterPlan(id, extend(hosts, moreHosts), members, extend(applications, moreApplications));
     }
 
     private static List<String> extend(List<String> present, List<String> more) {
@@ -104,12 +109,12 @@ record ClusterPlan(String id, List<String> hosts, List<String> applications) {
                 .toList();
     }
 
-    /** Returns the hosts of the ZooKeeper servers, in the order of their ids. */
-    List<String> members() {
-        return hosts.subList(0, HOSTS_MIN);
+    /** Returns the id of the host's ZooKeeper server, or 0 if it has none. */
+    int member(String host) {
+        return members.indexOf(host) + 1;
     }
 
-    /** Returns the number in the ids of the host's proxy and ZooKeeper server. */
+    /** Returns the number in the name of the host's proxy. */
     int number(String host) {
         return hosts.indexOf(host) + 1;
     }

@@ -47,7 +47,7 @@ public final class PrepareCommand implements Callable<Integer> {
             arity = "0..*",
             split = ",",
             paramLabel = "HOST",
-            description = "host name or IPv4 address at which clients reach a host; a new cluster needs at least three")
+            description = "host name or IPv4 address at which clients reach a host (behind NAT, a name); a new cluster needs at least three")
     private List<String> hosts = new ArrayList<>();
 
     @Option(
@@ -90,7 +90,7 @@ public final class PrepareCommand implements Callable<Integer> {
                 .filter(host -> named.contains(host) || Files.exists(ClusterFiles.hostDirectory(root.path(), host)))
                 .toList();
         List<String> entryPoints = current.isEmpty() ? plan.members() : current;
-        boolean isNew = !root.has(ClusterFiles.ADMIN + "/init.sh");
+        boolean isNew = !root.has("applications");
         ClusterFiles files = new ClusterFiles(root.path(), plan, validity);
         Table<DirectoryRow> table = new Table<>(DirectoryRow.class);
         List<String> changedHosts = new ArrayList<>();

@@ -82,12 +82,17 @@ public final class CertificateAuthority {
 
     /** Opens the CA in {@code directory}, or creates one if there is none. */
     public static CertificateAuthority openOrCreate(Path directory, String cluster) {
+        return openOrCreate(directory, cluster, "Daybook authority");
+    }
+
+    /** Opens the CA in {@code directory}, or creates one with this common name if there is none. */
+    public static CertificateAuthority openOrCreate(Path directory, String cluster, String commonName) {
         try {
             Directories.create(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             return Files.exists(keyOf(directory)) || Files.exists(certificateOf(directory))
                     ? open(directory, cluster)
-                    : create(directory, cluster);
+                    : create(directory, cluster, commonName);
         } catch (IOException unusable) {
             throw failed(directory, unusable);
         }
@@ -120,11 +125,11 @@ public final class CertificateAuthority {
         }
     }
 
-    private static CertificateAuthority create(Path directory, String cluster) throws IOException {
+    private static CertificateAuthority create(Path directory, String cluster, String commonName) throws IOException {
         KeyPair pair = newPair();
         X500Name name = new X500NameBuilder()
                 .addRDN(BCStyle.O, cluster)
-                .addRDN(BCStyle.CN, "Daybook authority")
+                .addRDN(BCStyle.CN, commonName)
                 .build();
         Instant now = now();
         try {

@@ -1,9 +1,12 @@
 #!/bin/sh
 # Initializes the cluster after install.sh has run on its hosts, and admits the administrator and the first application.
-# It can be repeated after an interruption. If ZooKeeper has lost its data, do not run it: restore a backup instead.
+# It can be repeated: once that is done, it only waits for the servers.
 set -eu
+umask 077
+unset CDPATH
 
-DAYBOOK_CONFIG=$(cd "$(dirname "$0")" && pwd)/daybook.yaml
+here=$(cd "$(dirname "$0")" && pwd)
+DAYBOOK_CONFIG=$here/daybook.yaml
 export DAYBOOK_CONFIG
 unset DAYBOOK_METADATA DAYBOOK_METADATA_URI
 
@@ -32,10 +35,16 @@ registered() {
     daybook cluster status
 }
 
-echo "waiting for ZooKeeper"
-retry daybook cluster init --acl
-daybook access allow client/admin >/dev/null
-daybook access allow client/{{application}} --streams {{application}} --to create,append,read,truncate,cursor >/dev/null
-daybook access allow client/{{application}} --streams .groups/{{application}} --to cursor
+# A second run must neither restore permissions that were removed, nor create an empty cluster in place of a lost one.
+if [ -f "$here/initialized" ]; then
+    echo "the cluster was initialized on $(cat "$here/initialized"); if ZooKeeper has lost its data, restore a backup"
+else
+    echo "waiting for ZooKeeper"
+    retry daybook cluster init --acl
+    daybook access allow client/admin >/dev/null
+    daybook access allow client/{{application}} --streams {{application}} --to create,append,read,truncate,cursor >/dev/null
+    daybook access allow client/{{application}} --streams .groups/{{application}} --to cursor
+    date -u +%Y-%m-%d >"$here/initialized"
+fi
 echo "waiting for the bookies and proxies"
 retry registered

@@ -2,13 +2,13 @@
 # Installs the files of this directory on {{host}}, and starts its services. Run it there as root, after installing
 # Daybook. Run it again to install changed files, such as renewed certificates. Files that you changed on the host are kept.
 set -eu
+unset CDPATH
 cd "$(dirname "$0")"
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 
 host={{host}}
-bind={{bind}}
 identity="host $host of cluster {{cluster}}"
-# The identity, and the checksum of each file as it was last installed.
+# The identity, and the checksum of each file as it was last installed. It has the suffix .new until that is complete.
 record=/etc/daybook/installed
 
 fail() { echo "install.sh: $*" >&2; exit 1; }
@@ -16,19 +16,22 @@ checksum() { [ ! -f "$1" ] || sha256sum <"$1" | cut -d' ' -f1; }
 recorded() { [ ! -f "$record" ] || awk -v file="$1" '$2 == file { print $1 }' "$record"; }
 target() { case $1 in systemd/*) echo "/etc/systemd/system/${1#systemd/}" ;; *) echo "/etc/daybook/$1" ;; esac; }
 
-[ $# -eq 0 ] || fail "this script takes no arguments"
+case $* in "" | --keep-data) ;; *) fail "the only option is --keep-data" ;; esac
 [ "$(id -u)" -eq 0 ] || fail "run this script as root, for example with sudo"
 command -v daybook >/dev/null ||
     fail "daybook is not installed; install the Debian package, or link bin/daybook of the tarball into /usr/local/bin"
-case $bind in
-    0.0.0.0 | 127.*) ;;
-    *) hostname -I | grep -qwF "$bind" || fail "this directory is for $host, and this machine does not have that address" ;;
-esac
-if [ -f "$record" ]; then
-    [ "$(head -n 1 "$record")" = "$identity" ] ||
-        fail "this directory is for $identity, but this machine is $(head -n 1 "$record"); to reuse the machine, disable its services, and move $record and its data away"
-elif [ -n "$(ls -A /var/lib/daybook 2>/dev/null)" ] || ls /etc/systemd/system/multi-user.target.wants/daybook-* >/dev/null 2>&1; then
-    fail "this machine has enabled Daybook services, or data in /var/lib/daybook; to reuse it, disable the services, and move the data away"
+addresses=$(getent ahostsv4 "$host" | cut -d' ' -f1)
+echo "$addresses" | grep -q '^127\.' || { [ -n "$addresses" ] && hostname -I | grep -qwF "$addresses"; } ||
+    fail "this directory is for $host, and this machine does not have that address; behind NAT, use a host name, and map it to 127.0.1.1 in /etc/hosts"
+
+installed=$(cat "$record" "$record.new" 2>/dev/null | head -n 1)
+if [ -n "$installed" ]; then
+    [ "$installed" = "$identity" ] ||
+        fail "this directory is for $identity, but this machine is $installed; to reuse the machine, disable its services, and move $record and its data away"
+elif ls /etc/systemd/system/multi-user.target.wants/daybook-* >/dev/null 2>&1; then
+    fail "this machine has enabled Daybook services; to reuse it, disable them, and move their data away"
+elif [ $# -eq 0 ] && [ -n "$(find /var/lib/daybook/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null)" ]; then
+    fail "this machine has data in /var/lib/daybook; add --keep-data if it is the data of $identity, or move it away"
 fi
 
 files=
@@ -57,8 +60,9 @@ done
 
 getent passwd daybook >/dev/null ||
     useradd --system --user-group --home-dir /var/lib/daybook --shell /usr/sbin/nologin daybook
-setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
-    fail "the user daybook cannot run Daybook; install Java 17 or later, and unpack the tarball where all users can read it, such as /opt"
+java_home=$(sed -n 's/^JAVA_HOME=//p' /etc/daybook/environment 2>/dev/null | tr -d '"')
+JAVA_HOME=${java_home:-${JAVA_HOME:-}} setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
+    fail "the user daybook cannot run Daybook; install Java 17 or later, or set JAVA_HOME in /etc/daybook/environment, and unpack the tarball where all users can read it, such as /opt"
 
 install -d -m 755 /etc/daybook /etc/daybook/tls
 for file in $changed; do
@@ -66,30 +70,31 @@ for file in $changed; do
     # Running servers reload some of these files, so each is replaced in one step.
     # shellcheck disable=SC2086 # the options are split into words on purpose
     install -D $access "$file" "$(target "$file").new"
+    [ ! -f "$(target "$file")" ] || [ -n "$(recorded "$file")" ] || cp -p "$(target "$file")" "$(target "$file").orig"
     mv -f "$(target "$file").new" "$(target "$file")"
     [ ! -f "$record" ] || echo "installed $(target "$file")"
 done
-first=$([ -f "$record" ] || echo yes)
 {
     echo "$identity"
     for file in $files; do echo "$(checksum "$file") $file"; done
 } >"$record.new"
-mv -f "$record.new" "$record"
 
+# Only the first installation starts services. Later, the operator may have stopped one on purpose.
 units="{{units}}"
-# shellcheck disable=SC2086
-systemctl --quiet enable $units
-# A bookie's unit enables a janitor, which the proxy already contains.
-systemctl --quiet disable daybook-janitor.service
-if [ -d /run/systemd/system ]; then
-    systemctl daemon-reload
-    # shellcheck disable=SC2086
-    systemctl start $units
-    echo "running: $units"
+[ ! -d /run/systemd/system ] || systemctl daemon-reload
+if [ -f "$record" ]; then
+    case $changed in *.yaml* | *.service*) echo "restart the services whose configuration has changed, one host at a time" ;; esac
 else
-    echo "systemd is not running; these units start at the next boot: $units"
+    # shellcheck disable=SC2086
+    systemctl --quiet enable $units
+    # A bookie's unit enables a janitor, which the proxy already contains.
+    systemctl --quiet disable daybook-janitor.service
+    if [ -d /run/systemd/system ]; then
+        # shellcheck disable=SC2086
+        systemctl start $units
+        echo "started $units"
+    else
+        echo "systemd is not running; these units start at the next boot: $units"
+    fi
 fi
-case $first$changed in
-    yes*) ;;
-    *.yaml* | *.service*) echo "restart the services whose configuration has changed, one host at a time" ;;
-esac
+mv -f "$record.new" "$record"

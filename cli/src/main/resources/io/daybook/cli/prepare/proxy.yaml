@@ -22,6 +22,6 @@ proxy:
   tls:
     clients: optional
     certificate: /etc/daybook/tls/proxy.pem
-    authorities: /etc/daybook/tls/authority.pem
+    authorities: /etc/daybook/tls/proxy-authorities.pem
   tokens: {keys: /etc/daybook/tokens.key.pub}
   admin: {bind: {{bind}}, port: 8082, tls: true, folder: /var/lib/daybook/proxy}

@@ -69,7 +69,7 @@ final class PrepareCommandTest {
         }
         assertThat(files.values()).noneMatch(text -> text.contains("{{"));
         assertThat(files.values().stream().filter(text -> text.contains("PRIVATE KEY")))
-                .hasSize(13)
+                .hasSize(14)
                 .doesNotHaveDuplicates();
         assertThat(files.keySet().stream()
                         .filter(name -> name.startsWith("applications/app/"))
@@ -102,10 +102,8 @@ final class PrepareCommandTest {
         assertThat(after.get("hosts/c/metadata-password")).isEqualTo(before.get("admin/metadata-password"));
         assertThat(after.get("hosts/c/bookie.yaml")).contains("10.0.0.1:2181,a.example:2181,b:2181/");
         assertThat(certificate("hosts/c", "bookie").name()).hasToString("bookie/b4");
-        certificate("applications/billing", "client")
-                .chain()
-                .get(0)
-                .verify(certificate("hosts/b", "proxy").authorities().get(0).getPublicKey());
+        certificate("hosts/c", "proxy").chain().get(0).verify(certificate("hosts/b", "proxy").authorities().get(0).getPublicKey());
+        assertThat(certificate("applications/billing", "client").chain().get(0).getIssuerX500Principal().getName()).contains("Daybook applications");
     }
 
     @Test
@@ -131,8 +129,20 @@ final class PrepareCommandTest {
         assertThat(certificate("hosts/e", "bookie").name()).hasToString("bookie/b5");
     }
 
+    @Test
+    void followsAZooKeeperServerThatWasMovedToAnotherHost() throws Exception {
+        prepare("a", "b", "c", "d").assertSucceeded(3);
+        Path plan = root().resolve(ClusterPlan.FILE);
+        Files.writeString(plan, Files.readString(plan).replace("zookeeper=a,b,c", "zookeeper=a,d,c"));
+
+        prepare("e").assertSucceeded(1);
+
+        assertThat(files().get("hosts/d/zookeeper.yaml")).contains("id: 2", "[1=a, 2=d, 3=c]");
+        assertThat(files().get("hosts/e/proxy.yaml")).contains("a:2181,d:2181,c:2181/");
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"authority/authority-key.pem", "admin/metadata-password", "admin/tokens.key.pub"})
+    @ValueSource(strings = {"authority/authority-key.pem", "authority/applications/authority-key.pem", "admin/metadata-password", "admin/tokens.key.pub"})
     void createsNoSecretThatTheHostsWouldNotShare(String secret) throws Exception {
         prepareThreeHosts();
         Files.delete(root().resolve(secret));
