@@ -57,6 +57,7 @@ final class CompletionCommand implements Callable<Integer> {
         List<CompletedCommand> subcommands = command.subcommands().values().stream()
                 .distinct()
                 .map(CommandLine::getCommandSpec)
+                .filter(subcommand -> !subcommand.usageMessage().hidden())
                 .map(this::describe)
                 .toList();
         List<OptionSpec> options = new ArrayList<>(HelpLayout.options(command));

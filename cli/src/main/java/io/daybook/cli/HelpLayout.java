@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
@@ -26,8 +27,12 @@ final class HelpLayout {
 
     private HelpLayout() {}
 
-    /** Applies this layout to {@code program} and to the subcommands that it already has. */
-    static void install(CommandLine program) {
+    /**
+     * Applies this layout to {@code program} and to the subcommands that it already has.
+     *
+     * @param topLevel the headings under which the help of {@code program} lists its commands
+     */
+    static void install(CommandLine program, List<CommandSection> topLevel) {
         Map<String, IHelpSectionRenderer> sections = new LinkedHashMap<>(program.getHelpSectionMap());
         sections.put(UsageMessageSpec.SECTION_KEY_DESCRIPTION, HelpLayout::description);
         sections.put(
@@ -35,10 +40,12 @@ final class HelpLayout {
                 help -> argumentList("Arguments", help.commandSpec().positionalParameters()));
         sections.put(
                 UsageMessageSpec.SECTION_KEY_OPTION_LIST, help -> argumentList("Options", options(help.commandSpec())));
+        sections.put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
         sections.put(
-                UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING,
-                help -> help.subcommands().isEmpty() ? "" : "\nCommands:\n");
-        sections.put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, HelpLayout::commandList);
+                UsageMessageSpec.SECTION_KEY_COMMAND_LIST,
+                help -> help.commandSpec().parent() == null
+                        ? sectionList(help, topLevel)
+                        : commandList("Commands", help, name -> true));
         sections.put(UsageMessageSpec.SECTION_KEY_FOOTER, HelpLayout::footer);
         program.setHelpSectionMap(sections);
     }
@@ -83,13 +90,23 @@ final class HelpLayout {
                         .collect(Collectors.joining("", "\n" + heading + ":\n", ""));
     }
 
-    private static String commandList(Help help) {
-        return help.subcommands().entrySet().stream()
+    private static String sectionList(Help help, List<CommandSection> sections) {
+        return sections.stream()
+                .map(section -> commandList(section.heading(), help, section.names()::contains))
+                .collect(Collectors.joining());
+    }
+
+    /** Lists the visible commands with the selected names. If there are none, the heading is omitted too. */
+    private static String commandList(String heading, Help help, Predicate<String> selected) {
+        String rows = help.subcommands().entrySet().stream()
+                .filter(command ->
+                        selected.test(command.getValue().commandSpec().name()))
                 .map(command -> row(
                         command.getKey(),
                         COMMAND_COLUMN,
                         summary(command.getValue().commandSpec())))
                 .collect(Collectors.joining());
+        return rows.isEmpty() ? "" : "\n" + heading + ":\n" + rows;
     }
 
     private static String footer(Help help) {

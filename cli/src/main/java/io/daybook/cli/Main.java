@@ -47,29 +47,29 @@ import picocli.CommandLine.Command;
         })
 public final class Main extends CommandGroup {
 
-    private static final List<Class<?>> COMMANDS = List.of(
-            DemoCommand.class,
-            TestCommand.class,
-            PackageCommand.class,
-            DevCommand.class,
-            StreamCommand.class,
-            TopicCommand.class,
-            GroupCommand.class,
-            ArchiveCommand.class,
-            LedgerCommand.class,
-            BookieCommand.class,
-            ProxyCommand.class,
-            MigrateCommand.class,
-            AccessCommand.class,
-            ClusterCommand.class,
-            ZooKeeperCommand.class,
-            ConfigCommand.class,
-            TlsCommand.class,
-            SimulateCommand.class,
-            BenchCommand.class,
-            TutorialCommand.class,
-            CompletionCommand.class,
-            HelpCommand.class);
+    private static final List<CommandSection> SECTIONS = List.of(
+            CommandSection.of("Get started", DemoCommand.class, DevCommand.class, TutorialCommand.class),
+            CommandSection.of(
+                    "Work with data",
+                    StreamCommand.class,
+                    TopicCommand.class,
+                    GroupCommand.class,
+                    ArchiveCommand.class,
+                    LedgerCommand.class,
+                    MigrateCommand.class),
+            CommandSection.of(
+                    "Run a cluster",
+                    ClusterCommand.class,
+                    BookieCommand.class,
+                    ProxyCommand.class,
+                    ZooKeeperCommand.class),
+            CommandSection.of("Configure and secure", ConfigCommand.class, TlsCommand.class, AccessCommand.class),
+            CommandSection.of(
+                    "Tools", BenchCommand.class, SimulateCommand.class, CompletionCommand.class, HelpCommand.class),
+            CommandSection.of("Develop Daybook", TestCommand.class, PackageCommand.class));
+
+    private static final List<Class<?>> COMMANDS =
+            SECTIONS.stream().flatMap(section -> section.commands().stream()).toList();
 
     private Main() {}
 
@@ -108,6 +108,7 @@ public final class Main extends CommandGroup {
         CommandLine program = new CommandLine(new Main());
         CommandTree.addSubcommands(program, COMMANDS, arguments);
         CommandTree.addStandardAliases(program);
+        SourceTreeCommands.hideIfInstalled(program);
         // Disable picocli's @file arguments: '@orders' is a name, even if a file called 'orders' exists.
         program.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -115,7 +116,7 @@ public final class Main extends CommandGroup {
                 .setExecutionExceptionHandler(reporter)
                 .setExecutionStrategy(reporter::execute);
         Converters.register(program);
-        HelpLayout.install(program);
+        HelpLayout.install(program, SECTIONS);
         return program;
     }
 }

@@ -146,6 +146,45 @@ class MainTest {
     }
 
     @Test
+    void listsEveryCommandOfTheSourceTreeUnderAHeading() {
+        System.setProperty("daybook.home", "..");
+        try {
+            String help = CommandOutcome.daybook("--help").text();
+
+            assertThat(help)
+                    .containsSubsequence("\nGet started:\n  demo ", "\nWork with data:\n  stream ")
+                    .contains("\nDevelop Daybook:\n  test ");
+            assertThat(Main.commandLine().getSubcommands().keySet())
+                    .allSatisfy(name -> assertThat(help).containsOnlyOnce("\n  " + name + " "));
+            assertThat(CommandOutcome.daybook("bench", "--help").text()).contains("\n  micro ");
+            assertThat(CommandOutcome.daybook("completion", "bash").text()).contains("daybook package", "micro");
+        } finally {
+            System.clearProperty("daybook.home");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--help",
+                "help",
+                "bench --help",
+                "bench",
+                "packag",
+                "completion bash",
+                "completion zsh",
+                "completion fish"
+            })
+    void omitsTheCommandsOfTheSourceTreeWhenInstalled(String words) {
+        CommandOutcome outcome = CommandOutcome.daybook(words.split(" "));
+
+        assertThat(outcome.text() + outcome.err())
+                .isNotBlank()
+                .doesNotContain("Develop Daybook", "only in the source tree")
+                .doesNotContainPattern("\n  test |daybook (test|package)|\\bmicro\\b");
+    }
+
+    @Test
     void everyCommandHasHelpWithExample() {
         List<CommandLine> commands = new ArrayList<>();
         collect(Main.commandLine(), commands);

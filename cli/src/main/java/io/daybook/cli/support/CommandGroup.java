@@ -19,6 +19,8 @@ public abstract class CommandGroup implements Runnable {
                 spec.commandLine(),
                 "'" + spec.qualifiedName() + "' needs a command: "
                         + spec.subcommands().values().stream()
+                                .filter(command ->
+                                        !command.getCommandSpec().usageMessage().hidden())
                                 .map(CommandLine::getCommandName)
                                 .distinct()
                                 .collect(Collectors.joining(", ")));
