@@ -247,7 +247,8 @@ groups:
 
   # The active janitor exports the metrics of cursors and Kafka consumer groups. Aggregating away its instance keeps an
   # alert firing when another janitor is elected, and last_over_time bridges the gap until that janitor has finished its
-  # first scan.
+  # first scan. All records of a partition in which a group has not committed count as unread. To exclude such
+  # partitions, add `and daybook_group_offset` directly after the second last_over_time(...).
   - name: daybook-consumers
     rules:
       - alert: DaybookConsumerLagging

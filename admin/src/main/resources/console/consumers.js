@@ -20,7 +20,7 @@ export const close = () => listing.close();
 
 export const view = () => [
   pageHeader("Consumers"),
-  h("p.quiet", null, "A consumer stores its committed offset in a cursor, or in a Kafka consumer group, which has one row for each topic. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
+  h("p.quiet", null, "A consumer stores its committed offset in a cursor, or in a Kafka consumer group, which has one row for each topic. Lag is the number of unread records, which are all records of a partition in which a group has not committed. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
   whenLoaded(listing.source, (page) => [staleNotice(page), groupsNotice(page), listing.toolbar("Filter by consumer or stream", page.matching), list(page.consumers)]),
 ];
 
@@ -35,12 +35,14 @@ const consumerTable = (consumers, column) =>
     [column("Consumer", "name"), column("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, column("Lag", "lag", true), column("Last update", "updated", true)],
     consumers.map((each) => ({
       key: JSON.stringify([each.stream, each.kind, each.name]),
-      cells: [label(each), (each.partitions ? topicLink : streamLink)(each.stream, "consumers"), state(each), each.partitions ? offsetsLink(each) : offsetLink(each), lag(each.lag), time(each.updated)],
+      cells: [label(each), (each.partitions ? topicLink : streamLink)(each.stream, "consumers"), state(each), each.partitions ? offsetsLink(each) : offsetLink(each), lag(each.lag), updated(each)],
     })),
   );
 
-const offsetsLink = ({ stream, name, partitions: { included, total } }) =>
-  h("a", { href: topicHref(stream, "consumers", name) }, `in ${included < total ? `${count(included)} of ` : ""}${plural(total, "partition")}`);
+function offsetsLink({ stream, name, uncommitted, partitions: { included, total } }) {
+  const committed = included - uncommitted;
+  return h("a", { href: topicHref(stream, "consumers", name) }, `in ${committed < total ? `${count(committed)} of ` : ""}${plural(total, "partition")}`);
+}
 
 /** Renders the groups of a topic with their total lag, and then the cursors of its partitions. */
 export const topicConsumers = (details) => [
@@ -51,16 +53,17 @@ export const topicConsumers = (details) => [
 /** Renders the offset of one group in each partition of a topic. */
 export function groupOffsets(details, name) {
   const total = details.consumers.find((each) => isGroup(each) && each.name === name);
-  if (!total) return [groupsNotice(details), emptyState(`The group “${name}” has no offset in this topic.`)];
+  if (!total) return [groupsNotice(details), emptyState(`The group “${name}” does not consume this topic.`)];
   return [
     groupsNotice(details),
     h("div.line", null, h("h2", null, name), state(total), h("span", null, "Total lag: ", lag(total.lag))),
+    total.uncommitted > 0 && h("p.quiet", null, `The group has not committed in ${plural(total.uncommitted, "partition")}, whose records all count as lag.`),
     table(
       "Offsets",
       ["Partition", "Committed offset", "Next offset", "Lag", "Last update"].map((heading) => ({ title: heading, number: true })),
       details.partitions.map(({ partition, tail = "–", group }) => ({
         key: String(partition),
-        cells: group ? [partition, offsetLink(group), tail, lag(group.lag), time(group.updated)] : [partition, "–", tail, "–", "–"],
+        cells: group ? [partition, offsetLink(group), tail, lag(group.lag), updated(group)] : [partition, "–", tail, "–", "–"],
       })),
     ),
   ];
@@ -77,9 +80,12 @@ const state = (consumer) => [
     ? h(consumer.members > 0 ? "span.word.ok" : "span.word.plain", null, consumer.members > 0 ? plural(consumer.members, "member") : "no members")
     : h("span", { title: consumer.holder && `Holder: ${consumer.holder}` }, stateBadge(consumer.state)),
   consumer.truncated > 0 && [" ", h("span.word.critical", null, `${count(consumer.truncated)} deleted unread`)],
+  consumer.partitions && consumer.partitions.included < consumer.partitions.total && [" ", h("span.word.warning", null, `lag of ${plural(consumer.partitions.included, "partition")} so far`)],
 ];
 
-const offsetLink = (consumer) => h("a", { href: streamHref(consumer.stream, "records", consumer.offset) }, consumer.offset);
+const offsetLink = ({ stream, offset }) => (offset === undefined ? h("span.quiet", null, "none") : h("a", { href: streamHref(stream, "records", offset) }, offset));
+
+const updated = (consumer) => (consumer.updated > 0 ? time(consumer.updated) : "–");
 
 /** Renders the consumers of one stream. Calls refresh() after the user has changed one. */
 export const consumersTab = (stream, details, refresh) => [groupsNotice(details), streamConsumers(stream, details, refresh)];
@@ -97,7 +103,7 @@ function streamConsumers(stream, { stream: { status }, consumers }, refresh) {
     // Rows that were sorted by lag would move while the user aims at their buttons.
     consumers
       .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
-      .map((each) => ({ key: `${each.kind} ${each.name}`, cells: [label(each), state(each), offsetLink(each), lag(each.lag), age(each), time(each.updated), actions(each)] })),
+      .map((each) => ({ key: `${each.kind} ${each.name}`, cells: [label(each), state(each), offsetLink(each), lag(each.lag), age(each), updated(each), actions(each)] })),
   );
 }
 

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The current ends of the partitions in which groups have offsets. A partition that cannot be read does not hide the
+ * The current ends of the partitions that groups consume. A partition that cannot be read does not hide the
  * others: its end is unknown, and the command reports the failure and exits with its code. Not thread-safe.
  */
 final class PartitionEnds {

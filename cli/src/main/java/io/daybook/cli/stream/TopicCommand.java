@@ -9,15 +9,13 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.FailureCodes;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.Topics;
-import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.proxy.kafka.group.StoredGroups;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -64,15 +62,14 @@ public final class TopicCommand extends CommandGroup {
             });
         }
 
-        /** Returns the committed offsets of all groups by topic, or null after reporting why they are unknown. */
-        final @Nullable Map<String, List<GroupOffset>> groupOffsets(Namespace namespace) {
+        /** Returns the consumer groups, or null after reporting why they are unknown. */
+        final @Nullable ConsumerGroups readGroups(Namespace namespace) {
             if (loop == null) {
                 System.err.println("consumer groups are not shown through a proxy; omit --proxy to see them");
                 return null;
             }
             try {
-                return new StoredGroups(namespace, loop)
-                        .read().join().offsets().stream().collect(Collectors.groupingBy(GroupOffset::topic));
+                return new StoredGroups(namespace, loop).read().join();
             } catch (CompletionException e) {
                 report("the consumer groups", e);
                 return null;

@@ -6,9 +6,8 @@ import io.daybook.cli.stream.TopicTotals.PartitionRow;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.ConsumerGroups;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -38,7 +37,7 @@ final class TopicDescribe extends TopicCommand.Base {
     @Override
     int run(Namespace namespace) {
         TopicTotals topic = TopicTotals.of(name, partitionCount(namespace, name).join());
-        Map<String, List<GroupOffset>> offsets = groupOffsets(namespace);
+        ConsumerGroups all = readGroups(namespace);
         measure(namespace, List.of(topic));
         if (topic.isDeleted()) {
             throw new CommandFailure(
@@ -47,7 +46,7 @@ final class TopicDescribe extends TopicCommand.Base {
         }
         List<PartitionRow> partitions =
                 topic.partitions().stream().map(TopicTotals.Partition::row).toList();
-        List<GroupRow> groups = offsets == null ? null : topic.groups(offsets.getOrDefault(name, List.of()));
+        List<GroupRow> groups = all == null ? null : topic.groups(all);
         output.printFields(new Description(
                 name,
                 topic.records(),
@@ -73,6 +72,7 @@ final class TopicDescribe extends TopicCommand.Base {
 
     /** Clients choose the name of a group, and a terminal would interpret its control characters. */
     private static GroupRow printable(GroupRow row) {
-        return new GroupRow(row.group().replaceAll("\\p{Cc}", "?"), row.members(), row.partitions(), row.lag());
+        return new GroupRow(
+                row.group().replaceAll("\\p{Cc}", "?"), row.members(), row.partitions(), row.lag(), row.uncommitted());
     }
 }

@@ -4,11 +4,10 @@ import io.daybook.cli.output.Table;
 import io.daybook.cli.stream.TopicTotals.GroupRow;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.Topics;
-import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.ConsumerGroups;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -56,11 +55,11 @@ final class TopicList extends TopicCommand.Base {
     @Override
     int run(Namespace namespace) {
         List<TopicTotals> topics = findTopics(namespace);
-        Map<String, List<GroupOffset>> offsets = groupOffsets(namespace);
+        ConsumerGroups groups = readGroups(namespace);
         measure(namespace, topics);
         List<TopicJson> rows = topics.stream()
                 .filter(topic -> !topic.isDeleted())
-                .map(topic -> row(topic, offsets))
+                .map(topic -> row(topic, groups))
                 .toList();
         if (output.json()) {
             output.print(new Table<>(TopicJson.class, rows));
@@ -93,8 +92,8 @@ final class TopicList extends TopicCommand.Base {
         return topics;
     }
 
-    private static TopicJson row(TopicTotals topic, @Nullable Map<String, List<GroupOffset>> offsets) {
-        List<GroupRow> groups = offsets == null ? null : topic.groups(offsets.getOrDefault(topic.name(), List.of()));
+    private static TopicJson row(TopicTotals topic, @Nullable ConsumerGroups all) {
+        List<GroupRow> groups = all == null ? null : topic.groups(all);
         return new TopicJson(
                 topic.name(),
                 topic.partitions().size(),

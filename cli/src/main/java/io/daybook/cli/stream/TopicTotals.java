@@ -1,15 +1,15 @@
 package io.daybook.cli.stream;
 
 import io.daybook.namespace.Topics;
+import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupLag;
 import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamInfo;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,12 +62,13 @@ record TopicTotals(String name, List<Partition> partitions) {
             @Nullable Long records,
             @Nullable Long bytes) {}
 
-    /** A group, with its total lag in those {@code partitions} in which it has committed an offset. */
+    /** A group with its total lag. It has an offset in {@code partitions} partitions, and none in the others. */
     record GroupRow(
             String group,
             int members,
             int partitions,
-            @Nullable Long lag) {}
+            @Nullable Long lag,
+            int uncommitted) {}
 
     static TopicTotals of(String name, int partitionCount) {
         return new TopicTotals(
@@ -116,23 +117,30 @@ record TopicTotals(String name, List<Partition> partitions) {
                         .toList());
     }
 
-    /** Adds up the given offsets in this topic for each group, in the order of the groups' names. */
-    List<GroupRow> groups(List<GroupOffset> offsets) {
-        return offsets.stream()
-                .filter(offset -> offset.partition() < partitions.size())
-                .collect(Collectors.groupingBy(offset -> offset.group().name(), TreeMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .map(own -> new GroupRow(
-                        own.get(0).group().name(), own.get(0).group().members(), own.size(), sum(own, this::lag)))
-                .toList();
+    /** Returns the groups that consume this topic, in the order of their names. */
+    List<GroupRow> groups(ConsumerGroups groups) {
+        return groups.consumersOf(name).stream().map(this::row).toList();
     }
 
-    private @Nullable Long lag(GroupOffset offset) {
-        StreamInfo info = partitions.get(offset.partition()).info;
-        return info == null || !info.id().equals(offset.streamId())
-                ? null
-                : GroupLag.of(offset, info).records();
+    private GroupRow row(GroupTopic consumed) {
+        int committed = (int) partitions.stream()
+                .filter(partition -> consumed.committed().containsKey(partition.index))
+                .count();
+        return new GroupRow(
+                consumed.group().name(),
+                consumed.group().members(),
+                committed,
+                sum(partitions, partition -> lag(consumed, partition)),
+                partitions.size() - committed);
+    }
+
+    private static @Nullable Long lag(GroupTopic consumed, Partition partition) {
+        StreamInfo info = partition.info;
+        if (info == null) {
+            return null;
+        }
+        GroupOffset offset = consumed.offsetIn(partition.index, info.id());
+        return offset == null ? null : GroupLag.of(offset, info).records();
     }
 
     private static <T> @Nullable Long sum(List<T> parts, Function<T, @Nullable Long> figure) {

@@ -25,7 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -59,14 +61,12 @@ final class GroupLagTest {
                 ClientConfig.DEFAULT,
                 NamespaceConfig.DEFAULT,
                 ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build(),
-                new ScanConfig(Duration.ofMillis(200), 10, 10)));
+                new ScanConfig(Duration.ofMillis(200), 100, 100)));
         admin = Admin.create(settings(Map.of()));
         createTopic("orders", 2);
-        try (var producer = new KafkaProducer<>(settings(Map.of()), new StringSerializer(), new StringSerializer())) {
-            for (int i = 0; i < 10; i++) {
-                producer.send(new ProducerRecord<>("orders", i % 2, "key", "value"));
-            }
-        }
+        produce("orders", 5, 5);
+        createTopic("jobs", 2);
+        produce("jobs", 5, 5);
         commit("billing", "orders", 0, 4);
         commit("billing", "orders", 1, 2);
     }
@@ -86,7 +86,7 @@ final class GroupLagTest {
                         {"topic":"orders","partition":0,"offset":4,"end":5,"lag":1,"committed":"TIME"}""", """
                         {"topic":"orders","partition":1,"offset":2,"end":5,"lag":3,"committed":"TIME"}"""));
         assertThat(rows("list")).contains("""
-                {"group":"billing","protocol":"classic","members":0,"topics":1,"partitions":2,"lag":4}""");
+                {"group":"billing","protocol":"classic","members":0,"topics":1,"partitions":2,"lag":4,"uncommitted":0}""");
         run("describe", "unknown").assertFailed(ExitCode.NOT_FOUND, "no consumer group");
     }
 
@@ -102,20 +102,71 @@ final class GroupLagTest {
     }
 
     @Test
+    void includesThePartitionsWithoutACommitEverywhere() throws Exception {
+        createTopic("clicks", 4);
+        produce("clicks", 60, 50, 50, 40);
+        commit("reports", "clicks", 0, 60);
+        String uri = cluster.uri().toString();
+
+        eventually(() -> assertThat(rows("list")).contains("""
+                {"group":"reports","protocol":"classic","members":0,"topics":1,"partitions":1,"lag":140,"uncommitted":3}"""));
+        assertThat(rows("describe", "reports")).hasSize(4).contains("""
+                {"topic":"clicks","partition":3,"end":40,"lag":40}""");
+        assertThat(CommandOutcome.daybook("group", "describe", "reports", "--metadata", uri)
+                        .text())
+                .containsPattern("clicks +3 +- +40 +40 +-");
+        assertThat(CommandOutcome.daybook("topic", "describe", "clicks", "--metadata", uri)
+                        .text())
+                .containsPattern("reports +0 +1 +140 +3");
+        assertThat(CommandOutcome.daybook("topic", "list", "--prefix", "clicks", "-o", "json", "--metadata", uri)
+                        .text())
+                .contains("\"lag\":140,");
+        eventually(() -> assertThat(series("daybook_group_lag_records", "reports"))
+                .containsExactlyInAnyOrder(0.0, 50.0, 50.0, 40.0));
+        eventually(
+                () -> assertThat(series("daybook_group_lag_seconds", "reports")).hasSize(4));
+        assertThat(series("daybook_group_offset", "reports")).containsExactly(60.0);
+        eventually(() -> {
+            JsonNode topic = JSON.readTree(get("/api/v2/topics/clicks?group=reports"));
+            assertThat(List.of(
+                            "/topic/status/lag",
+                            "/consumers/0/lag",
+                            "/consumers/0/uncommitted",
+                            "/partitions/3/group/lag"))
+                    .map(field -> topic.at(field).asInt())
+                    .containsExactly(140, 140, 3, 40);
+            assertThat(topic.at("/partitions/3/group").has("offset")).isFalse();
+        });
+
+        // The proxy has looked the topic up before it grew, and deleted records cannot be read any more.
+        admin.createPartitions(Map.of("clicks", NewPartitions.increaseTo(5)))
+                .all()
+                .get();
+        produce("clicks", 0, 0, 0, 0, 7);
+        admin.deleteRecords(Map.of(new TopicPartition("clicks", 3), RecordsToDelete.beforeOffset(30)))
+                .all()
+                .get();
+        eventually(() -> assertThat(series("daybook_group_lag_records", "reports"))
+                .containsExactlyInAnyOrder(0.0, 50.0, 50.0, 10.0, 7.0));
+        assertThat(series("daybook_group_truncated_records", "reports")).containsOnly(0.0);
+    }
+
+    @Test
     void omitsTheOffsetsOfARecreatedTopic() throws Exception {
         createTopic("events", 1);
         commit("audit", "events", 0, 0);
-        commit("audit", "orders", 0, 5);
+        createTopic("logins", 1);
+        commit("audit", "logins", 0, 0);
         eventually(() -> assertThat(rows("describe", "audit")).hasSize(2));
 
         admin.deleteTopics(List.of("events")).all().get();
         createTopic("events", 1);
 
-        assertThat(rows("describe", "audit")).singleElement().asString().contains("orders");
+        assertThat(rows("describe", "audit")).singleElement().asString().contains("logins");
     }
 
     @Test
-    void countsTheMembersOfBothProtocols() {
+    void countsTheMembersOfBothProtocolsAndTheirLagBeforeTheFirstCommit() {
         try (var classic = member("classic");
                 var consumer = member("consumer")) {
             eventually(() -> {
@@ -125,8 +176,12 @@ final class GroupLagTest {
                 assertThat(consumer.assignment()).isNotEmpty();
             });
             eventually(() -> assertThat(rows("list")).contains("""
-                            {"group":"classic","protocol":"classic","members":1,"topics":0,"partitions":0,"lag":0}""", """
-                            {"group":"consumer","protocol":"consumer","members":1,"topics":0,"partitions":0,"lag":0}"""));
+                            {"group":"classic","protocol":"classic","members":1,"topics":0,"partitions":0,"lag":10,"uncommitted":2}""", """
+                            {"group":"consumer","protocol":"consumer","members":1,"topics":0,"partitions":0,"lag":10,"uncommitted":2}"""));
+            eventually(() ->
+                    assertThat(series("daybook_group_lag_records", "classic")).containsExactly(5.0, 5.0));
+            eventually(() ->
+                    assertThat(series("daybook_group_lag_records", "consumer")).containsExactly(5.0, 5.0));
         }
     }
 
@@ -179,6 +234,26 @@ final class GroupLagTest {
                 .get();
     }
 
+    /** Sends the given number of records to each partition. */
+    private static void produce(String topic, int... counts) {
+        try (var producer = new KafkaProducer<>(settings(Map.of()), new StringSerializer(), new StringSerializer())) {
+            for (int partition = 0; partition < counts.length; partition++) {
+                for (int i = 0; i < counts[partition]; i++) {
+                    producer.send(new ProducerRecord<>(topic, partition, "key", "value"));
+                }
+            }
+        }
+    }
+
+    /** Returns the values of a metric in the partitions of a group. */
+    private static List<Double> series(String metric, String group) throws IOException {
+        return get("/metrics")
+                .lines()
+                .filter(line -> line.startsWith(metric + "{") && line.contains("group=\"" + group + "\""))
+                .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' ') + 1)))
+                .toList();
+    }
+
     private static void commit(String group, String topic, int partition, long offset) throws Exception {
         admin.alterConsumerGroupOffsets(
                         group, Map.of(new TopicPartition(topic, partition), new OffsetAndMetadata(offset)))
@@ -200,7 +275,7 @@ final class GroupLagTest {
                         10)),
                 new StringDeserializer(),
                 new StringDeserializer());
-        consumer.subscribe(List.of("orders"));
+        consumer.subscribe(List.of("jobs"));
         return consumer;
     }
 

@@ -5,7 +5,7 @@ public sealed interface ConsumerLag permits CursorLag, GroupLag {
     /** Returns the name of the cursor or group. */
     String name();
 
-    /** Returns the committed offset. */
+    /** Returns the committed offset, or the head of the stream for a group that has none. */
     long offset();
 
     /** Returns the number of offsets between the committed offset and the tail, including {@link #truncated}. */

@@ -169,28 +169,30 @@ public final class NamespaceMetrics implements AutoCloseable {
     }
 
     private void addGroup(ConsumerSample sample, GroupLag lag, Metrics snapshot) {
-        GroupOffset committed = lag.committed();
-        String partition = Integer.toString(committed.partition());
+        GroupOffset position = lag.position();
+        String partition = Integer.toString(position.partition());
         String[] tags = {
             NAMESPACE,
             name,
             "stream",
-            committed.stream(),
+            position.stream(),
             "topic",
-            committed.topic(),
+            position.topic(),
             "partition",
             partition,
             "group",
             lag.name()
         };
-        snapshot.gauge("daybook.group.offset", tags).set(lag.offset());
+        if (position.isCommitted()) {
+            snapshot.gauge("daybook.group.offset", tags).set(lag.offset());
+        }
         snapshot.gauge("daybook.group.lag.records", tags).set(lag.records());
         snapshot.gauge("daybook.group.truncated.records", tags).set(lag.truncated());
         sample.lagMillis()
                 .ifPresent(millis ->
                         snapshot.gauge("daybook.group.lag.seconds", tags).set(millis / 1_000));
         snapshot.gauge("daybook.group.members", NAMESPACE, name, "group", lag.name())
-                .set(committed.group().members());
+                .set(position.group().members());
     }
 
     /** Stops scanning and exporting. */

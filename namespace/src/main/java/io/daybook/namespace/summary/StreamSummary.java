@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  *
  * @param info the offsets, settings, owner and segments; the tail includes the confirmed records of an open segment
  * @param cursors the cursors, sorted by name
- * @param groups the Kafka consumer groups that have an offset in the stream, sorted by name
+ * @param groups the Kafka consumer groups that consume the stream's topic, sorted by name
  */
 public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<GroupLag> groups) {
     private static final ReaderOptions SKIPPING_GAPS = ReaderOptions.skipping(Gap.Reason.values());
@@ -71,8 +71,8 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
                 cursors.stream()
                         .map(cursor -> CursorLag.of(cursor, info, nowMillis))
                         .toList(),
-                groups.offsetsIn(info.id(), name).stream()
-                        .map(committed -> GroupLag.of(committed, info))
+                groups.offsetsIn(info, name).stream()
+                        .map(position -> GroupLag.of(position, info))
                         .toList());
     }
 
@@ -135,7 +135,9 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
     /** Returns the cursors and then the groups. A cursor that is the copy of a listed group's offset is omitted. */
     public List<ConsumerLag> consumers() {
         Set<String> copies = new TreeSet<>();
-        groups.forEach(group -> copies.add(GroupOffset.CURSOR_PREFIX + group.name()));
+        groups.stream()
+                .filter(group -> group.position().isCommitted())
+                .forEach(group -> copies.add(GroupOffset.CURSOR_PREFIX + group.name()));
         return Stream.<ConsumerLag>concat(
                         cursors.stream().filter(cursor -> !copies.contains(cursor.name())), groups.stream())
                 .toList();

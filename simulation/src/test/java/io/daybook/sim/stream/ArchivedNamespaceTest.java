@@ -7,6 +7,7 @@ import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
@@ -17,6 +18,7 @@ import io.daybook.stream.metadata.proto.AccessRule;
 import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -81,7 +83,9 @@ class ArchivedNamespaceTest extends ArchiveFixture {
 
     private ConsumerGroups groups() {
         ConsumerGroups.Group group = new ConsumerGroups.Group("g", "classic", 0);
-        return new ConsumerGroups(List.of(group), List.of(new GroupOffset(group, "s", 0, stream.id(), committed, 0)));
+        GroupOffset offset = new GroupOffset(group, "s", 0, stream.id(), committed, 0);
+        return new ConsumerGroups(
+                List.of(group), List.of(new GroupTopic(group, "s", List.of(stream.id()), Map.of(0, offset))));
     }
 
     private ArchiveNamespace stored() {

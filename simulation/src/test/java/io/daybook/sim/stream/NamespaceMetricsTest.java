@@ -10,6 +10,7 @@ import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.namespace.summary.GroupSource;
+import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.stream.CursorOptions;
@@ -80,7 +81,11 @@ final class NamespaceMetricsTest {
     private void setOffsets(GroupOffset... offsets) {
         List<GroupOffset> all = List.of(offsets);
         ConsumerGroups state = new ConsumerGroups(
-                all.stream().map(GroupOffset::group).distinct().toList(), all);
+                all.stream().map(GroupOffset::group).distinct().toList(),
+                all.stream()
+                        .map(each ->
+                                new GroupTopic(each.group(), each.topic(), List.of(each.streamId()), Map.of(0, each)))
+                        .toList());
         groups = () -> CompletableFuture.completedFuture(state);
     }
 

@@ -69,7 +69,8 @@ final class ConsoleResponses {
 
     /**
      * A cursor, or a Kafka consumer group in one stream or topic. Only a group has {@code members}. Its total in a topic
-     * has {@code partitions} instead of {@code offset}.
+     * has {@code partitions} instead of {@code offset}. {@code uncommitted} counts the partitions in which a group has no
+     * offset, and whose records all count as lag.
      */
     record ConsumerRow(
             String stream,
@@ -83,11 +84,24 @@ final class ConsoleResponses {
             long truncated,
             long updated,
             @Nullable Long oldestUnread,
-            @Nullable PartitionCounts partitions) {
+            @Nullable PartitionCounts partitions,
+            @Nullable Integer uncommitted) {
 
         ConsumerRow withOldestUnread(long millis) {
             return new ConsumerRow(
-                    stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis, partitions);
+                    stream,
+                    name,
+                    kind,
+                    state,
+                    holder,
+                    members,
+                    offset,
+                    lag,
+                    truncated,
+                    updated,
+                    millis,
+                    partitions,
+                    uncommitted);
         }
     }
 

@@ -4,6 +4,7 @@ import io.daybook.base.time.Clock;
 import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.CursorLag;
 import io.daybook.namespace.summary.GroupLag;
+import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
 import io.daybook.proxy.console.ConsoleResponses.PartitionRow;
@@ -99,7 +100,8 @@ final class TrackedStream {
     }
 
     private static ConsumerRow groupRow(String stream, GroupLag group) {
-        int members = group.committed().group().members();
+        GroupOffset position = group.position();
+        int members = position.group().members();
         return new ConsumerRow(
                 stream,
                 group.name(),
@@ -107,12 +109,13 @@ final class TrackedStream {
                 members > 0 ? "ACTIVE" : "EMPTY",
                 null,
                 members,
-                Long.toString(group.offset()),
+                position.isCommitted() ? Long.toString(position.offset()) : null,
                 group.records(),
                 group.truncated(),
-                group.committed().committedMillis(),
+                position.committedMillis(),
                 null,
-                null);
+                null,
+                position.isCommitted() ? 0 : 1);
     }
 
     private static ConsumerRow cursorRow(String stream, CursorLag cursor) {
@@ -127,6 +130,7 @@ final class TrackedStream {
                 cursor.records(),
                 cursor.truncated(),
                 cursor.updatedMillis(),
+                null,
                 null,
                 null);
     }

@@ -99,6 +99,7 @@ record TrackedTopic(List<TrackedStream> partitions) {
                 offsets.stream().mapToLong(ConsumerRow::truncated).sum(),
                 offsets.stream().mapToLong(ConsumerRow::updated).max().orElseThrow(),
                 null,
-                new PartitionCounts(partitions.size(), offsets.size()));
+                new PartitionCounts(partitions.size(), offsets.size()),
+                (int) offsets.stream().filter(row -> row.offset() == null).count());
     }
 }

@@ -15,6 +15,7 @@ import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
 import io.daybook.proxy.console.ConsoleResponses.PartitionCounts;
 import io.daybook.proxy.console.ConsoleResponses.PartitionRow;
@@ -25,13 +26,14 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -88,17 +90,12 @@ class StreamPagesTest {
         append("orders/10", 7);
         Awaiting.real(namespace.openCursor("orders/2", "billing", CursorOptions.DEFAULT));
         ConsumerGroups.Group billing = new ConsumerGroups.Group("billing", "classic", 1);
-        groups = new ConsumerGroups(
-                List.of(billing),
-                IntStream.of(2, 10)
-                        .mapToObj(index -> new GroupOffset(
-                                billing,
-                                "orders",
-                                index,
-                                orders.partitions().get(index).id(),
-                                1,
-                                0))
-                        .toList());
+        List<StreamId> ids =
+                orders.partitions().stream().map(TopicInfo.Partition::id).toList();
+        Map<Integer, GroupOffset> offsets = Map.of(
+                2, new GroupOffset(billing, "orders", 2, ids.get(2), 1, 0),
+                10, new GroupOffset(billing, "orders", 10, ids.get(10), 1, 0));
+        groups = new ConsumerGroups(List.of(billing), List.of(new GroupTopic(billing, "orders", ids, offsets)));
         onLoop(tracker::scan);
 
         StreamList list = list("by=topic");
@@ -118,7 +115,7 @@ class StreamPagesTest {
         assertThat(onLoop(() -> pages.consumers(QueryParams.of("by", "topic"))).consumers())
                 .isEqualTo(details.consumers())
                 .extracting(ConsumerRow::stream, ConsumerRow::lag, ConsumerRow::partitions)
-                .containsExactly(tuple("orders/2", 5L, null), tuple("orders", 10L, new PartitionCounts(12, 2)));
+                .containsExactly(tuple("orders/2", 5L, null), tuple("orders", 10L, new PartitionCounts(12, 12)));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.ConsumerGroups.Group;
 import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.proxy.grouplog.GroupRecord;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.stream.StreamException;
@@ -11,16 +12,20 @@ import io.daybook.stream.StreamId;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberKey;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
 import org.apache.kafka.coordinator.group.generated.CoordinatorRecordType;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
@@ -37,7 +42,8 @@ final class DecodedGroups {
             CoordinatorRecordType.OFFSET_COMMIT.id(),
             CoordinatorRecordType.GROUP_METADATA.id(),
             CoordinatorRecordType.CONSUMER_GROUP_METADATA.id(),
-            CoordinatorRecordType.CONSUMER_GROUP_MEMBER_METADATA.id());
+            CoordinatorRecordType.CONSUMER_GROUP_MEMBER_METADATA.id(),
+            CoordinatorRecordType.CONSUMER_GROUP_TARGET_ASSIGNMENT_MEMBER.id());
 
     private record Commit(GroupRecord stored, OffsetCommitKey key, StreamId topicId, OffsetCommitValue value) {
         GroupRecord withOffset(long offset) {
@@ -56,8 +62,14 @@ final class DecodedGroups {
         }
     }
 
+    private record TopicById(String group, StreamId topicId) {}
+
+    private record TopicByName(String group, String topic) {}
+
     private final Map<String, Group> groups = new HashMap<>();
     private final List<Commit> commits = new ArrayList<>();
+    private final Set<TopicById> assignedById = new HashSet<>();
+    private final Set<TopicByName> assignedByName = new HashSet<>();
 
     /** Decodes records without tombstones. Throws {@code Corrupt} if a record cannot be decoded. */
     DecodedGroups(List<GroupRecord> records) {
@@ -88,10 +100,15 @@ final class DecodedGroups {
             }
         } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue metadata) {
             addMembers(group.group(), CLASSIC, metadata.members().size());
+            AssignedTopics.names(metadata).forEach(topic -> assignedByName.add(new TopicByName(group.group(), topic)));
         } else if (key instanceof ConsumerGroupMetadataKey group) {
             addMembers(group.groupId(), CONSUMER, 0);
         } else if (key instanceof ConsumerGroupMemberMetadataKey member) {
             addMembers(member.groupId(), CONSUMER, 1);
+        } else if (key instanceof ConsumerGroupTargetAssignmentMemberKey member
+                && value instanceof ConsumerGroupTargetAssignmentMemberValue assignment) {
+            addMembers(member.groupId(), CONSUMER, 0);
+            AssignedTopics.ids(assignment).forEach(id -> assignedById.add(new TopicById(member.groupId(), id)));
         }
     }
 
@@ -104,16 +121,21 @@ final class DecodedGroups {
                         name, protocol.equals(CONSUMER) ? CONSUMER : known.protocol(), known.members() + members));
     }
 
-    /** Returns the ids of the topics that have offsets. */
+    /** Returns the ids of the topics that offsets and assignments refer to. */
     Set<StreamId> topicIds() {
-        return commits.stream().map(Commit::topicId).collect(Collectors.toSet());
+        return Stream.concat(
+                        commits.stream().map(Commit::topicId),
+                        assignedById.stream().map(TopicById::topicId))
+                .collect(Collectors.toSet());
     }
 
-    /** Returns the ids of the topics with an offset for which {@code topics} has no partition. */
+    /** Returns the ids of the topics that are missing in {@code topics}, or lack a partition that has an offset. */
     Set<StreamId> unresolvedTopicIds(Map<StreamId, TopicInfo> topics) {
-        return commits.stream()
-                .filter(commit -> !commit.belongsTo(topics.get(commit.topicId())))
-                .map(Commit::topicId)
+        return Stream.concat(
+                        commits.stream()
+                                .filter(commit -> !commit.belongsTo(topics.get(commit.topicId())))
+                                .map(Commit::topicId),
+                        assignedById.stream().map(TopicById::topicId).filter(id -> !topics.containsKey(id)))
                 .collect(Collectors.toSet());
     }
 
@@ -139,22 +161,46 @@ final class DecodedGroups {
         return changes;
     }
 
-    /** Returns the groups, with those offsets whose partitions are in {@code topics}. */
+    /** Returns the groups with their topics. An offset or assignment is omitted if its id is not in {@code topics}. */
     ConsumerGroups resolve(Map<StreamId, TopicInfo> topics) {
-        List<GroupOffset> offsets = new ArrayList<>();
+        Map<TopicById, Map<Integer, GroupOffset>> offsets = committedOffsets(topics);
+        assignedById.forEach(assigned -> offsets.putIfAbsent(assigned, Map.of()));
+        List<GroupTopic> consumed = new ArrayList<>();
+        Set<TopicByName> onlyByName = new HashSet<>(assignedByName);
+        offsets.forEach((key, committed) -> {
+            TopicInfo topic = topics.get(key.topicId());
+            if (topic != null) {
+                List<StreamId> ids =
+                        topic.partitions().stream().map(TopicInfo.Partition::id).toList();
+                consumed.add(new GroupTopic(group(key.group()), topic.name(), ids, committed));
+                onlyByName.remove(new TopicByName(key.group(), topic.name()));
+            }
+        });
+        onlyByName.forEach(key -> consumed.add(new GroupTopic(group(key.group()), key.topic(), List.of(), Map.of())));
+        return new ConsumerGroups(List.copyOf(groups.values()), consumed);
+    }
+
+    private Map<TopicById, Map<Integer, GroupOffset>> committedOffsets(Map<StreamId, TopicInfo> topics) {
+        Map<TopicById, Map<Integer, GroupOffset>> offsets = new HashMap<>();
         for (Commit commit : commits) {
             TopicInfo topic = topics.get(commit.topicId());
             if (topic != null && commit.belongsTo(topic)) {
                 int partition = commit.key().partition();
-                offsets.add(new GroupOffset(
-                        Objects.requireNonNull(groups.get(commit.key().group())),
+                GroupOffset offset = new GroupOffset(
+                        group(commit.key().group()),
                         topic.name(),
                         partition,
                         topic.partitions().get(partition).id(),
                         commit.value().offset(),
-                        commit.value().commitTimestamp()));
+                        commit.value().commitTimestamp());
+                offsets.computeIfAbsent(new TopicById(commit.key().group(), topic.id()), key -> new HashMap<>())
+                        .put(partition, offset);
             }
         }
-        return new ConsumerGroups(List.copyOf(groups.values()), offsets);
+        return offsets;
+    }
+
+    private Group group(String name) {
+        return Objects.requireNonNull(groups.get(name));
     }
 }
