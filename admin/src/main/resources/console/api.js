@@ -16,6 +16,9 @@ export function streamPath({ name, id }, suffix = "", parameters = {}) {
   return `/v1/streams/${encodeURIComponent(name)}${suffix}${query && `?${query}`}`;
 }
 
+/** Returns the path of a Kafka topic in the admin API. The id is that of any of its partitions, as in streamPath(). */
+export const topicPath = ({ name, id }, suffix = "") => `/api/v2/topics/${encodeURIComponent(name)}${suffix}${id ? `?id=${id}` : ""}`;
+
 /**
  * Reads a 64-bit field of a response. The server repeats it as a string if a JavaScript number would round it. The
  * property must be the object's own, because every object inherits a "toString".

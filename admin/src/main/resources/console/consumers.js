@@ -4,6 +4,7 @@ import { request, streamPath } from "./api.js";
 import { confirmDeletion, field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { count, plural, span, time } from "./format.js";
+import { resetButton } from "./group-reset.js";
 import { Listing, staleNotice } from "./listing.js";
 import { emptyState, lag, pageHeader, stateBadge, streamHref, streamLink, table, topicHref, topicLink } from "./parts.js";
 import { whenLoaded } from "./token.js";
@@ -29,13 +30,13 @@ function list(consumers) {
   return consumerTable(consumers, (heading, key, number) => listing.sortable(heading, key, number));
 }
 
-const consumerTable = (consumers, column) =>
+const consumerTable = (consumers, column, actions) =>
   table(
     "Consumers",
-    [column("Consumer", "name"), column("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, column("Lag", "lag", true), column("Last update", "updated", true)],
+    [column("Consumer", "name"), column("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, column("Lag", "lag", true), column("Last update", "updated", true), ...(actions ? [{ title: "Actions", number: true }] : [])],
     consumers.map((each) => ({
       key: JSON.stringify([each.stream, each.kind, each.name]),
-      cells: [label(each), (each.partitions ? topicLink : streamLink)(each.stream, "consumers"), state(each), each.partitions ? offsetsLink(each) : offsetLink(each), lag(each.lag), updated(each)],
+      cells: [label(each), (each.partitions ? topicLink : streamLink)(each.stream, "consumers"), state(each), each.partitions ? offsetsLink(each) : offsetLink(each), lag(each.lag), updated(each), ...(actions ? [actions(each)] : [])],
     })),
   );
 
@@ -45,18 +46,26 @@ function offsetsLink({ stream, name, uncommitted, partitions: { included, total 
 }
 
 /** Renders the groups of a topic with their total lag, and then the cursors of its partitions. */
-export const topicConsumers = (details) => [
+export const topicConsumers = (details, refresh) => [
   groupsNotice(details),
-  details.consumers.length === 0 ? emptyState(NO_CONSUMERS) : consumerTable(details.consumers.toSorted((a, b) => isGroup(b) - isGroup(a)), (heading, key, number) => ({ title: heading, number })),
+  details.consumers.length === 0
+    ? emptyState(NO_CONSUMERS)
+    : consumerTable(
+        details.consumers.toSorted((a, b) => isGroup(b) - isGroup(a)),
+        (heading, key, number) => ({ title: heading, number }),
+        (each) => isGroup(each) && h("div.line.row-actions", null, resetButton(topicOf(details), each.name, refresh)),
+      ),
 ];
 
+const topicOf = ({ topic }) => ({ name: topic.name, id: topic.status.id });
+
 /** Renders the offset of one group in each partition of a topic. */
-export function groupOffsets(details, name) {
+export function groupOffsets(details, name, refresh) {
   const total = details.consumers.find((each) => isGroup(each) && each.name === name);
   if (!total) return [groupsNotice(details), emptyState(`The group “${name}” does not consume this topic.`)];
   return [
     groupsNotice(details),
-    h("div.line", null, h("h2", null, name), state(total), h("span", null, "Total lag: ", lag(total.lag))),
+    h("div.line", null, h("h2", null, name), state(total), h("span", null, "Total lag: ", lag(total.lag)), resetButton(topicOf(details), name, refresh)),
     total.uncommitted > 0 && h("p.quiet", null, `The group has not committed in ${plural(total.uncommitted, "partition")}, whose records all count as lag.`),
     table(
       "Offsets",
@@ -95,7 +104,7 @@ function streamConsumers(stream, { stream: { status }, consumers }, refresh) {
   const age = ({ oldestUnread }) => (oldestUnread === undefined ? "–" : `${span((status.time - oldestUnread) / 1000)} old`);
   const actions = (consumer) =>
     isGroup(consumer)
-      ? h("span.quiet", null, "use Kafka's tools")
+      ? h("div.line.row-actions", null, resetButton({ name: stream.topic ?? stream.name, id: stream.id }, consumer.name, refresh, stream.partition))
       : h("div.line.row-actions", null, h("button", { onclick: () => move(stream, consumer, refresh) }, "Set offset"), h("button.danger", { onclick: () => remove(stream, consumer, refresh) }, "Delete"));
   return table(
     "Consumers",

@@ -4,7 +4,7 @@ import { exact, request, streamPath } from "./api.js";
 import { confirmDeletion, field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
 import { bytes, time } from "./format.js";
-import { properties, streamHref, table } from "./parts.js";
+import { properties, streamHref, table, topicHref } from "./parts.js";
 
 const BOOLEAN = ["false", "true"];
 
@@ -45,13 +45,16 @@ export const settingsTab = (stream, refresh) => [
   properties(["Stream id", h("code", null, stream.id)], ["Created", time(stream.created)], ["Writer", stream.owner || "none"]),
   stream.compaction && compactionStatus(stream.compaction),
   stream.archive && archiveStatus(stream.archive),
-  h("div.toolbar", null, h("button", { onclick: () => editSettings(stream, refresh) }, "Edit settings"), h("button.danger", { onclick: () => deleteStream(stream) }, "Delete stream")),
+  h("div.toolbar", null, h("button", { onclick: () => editSettings(stream, refresh) }, "Edit settings"), h("button.danger", { onclick: () => deleteStream(stream) }, "Delete stream"), configsLink(stream)),
   table(
     "Settings",
     [{ title: "Setting" }, { title: "Value" }, { title: "Description" }],
     Object.entries(SETTINGS).map(([key, { label, help, literalZero }]) => ({ key, cells: [label, !literalZero && isUnlimited(stream.settings[key]) ? "unlimited" : h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
   ),
 ];
+
+// A topic with one partition is listed as a stream, so this link is the way to its configs.
+const configsLink = ({ name, topic = name }) => /^[\w.-]+$/.test(topic) && h("a", { href: topicHref(topic, "settings") }, "Kafka topic configs");
 
 const compactionStatus = (status) =>
   properties(

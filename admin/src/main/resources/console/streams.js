@@ -6,6 +6,7 @@ import { Listing, staleNotice } from "./listing.js";
 import { emptyState, figures, lag, pageHeader, streamLink, table, topicLink } from "./parts.js";
 import { createStream } from "./settings.js";
 import { whenLoaded } from "./token.js";
+import { createTopic } from "./topic-settings.js";
 
 const listing = new Listing("/api/v2/streams", "name");
 
@@ -16,7 +17,7 @@ export const open = (changed) => listing.open(changed);
 export const close = () => listing.close();
 
 export const view = () => [
-  pageHeader("Streams", { actions: listing.source.data && h("button.primary", { onclick: createStream }, "Create stream") }),
+  pageHeader("Streams", { actions: listing.source.data && [h("button", { onclick: createTopic }, "Create topic"), h("button.primary", { onclick: createStream }, "Create stream")] }),
   whenLoaded(listing.source, (page) => [staleNotice(page), summary(page), listing.toolbar("Filter by name", page.matching), list(page)]),
 ];
 

@@ -1,15 +1,16 @@
 // The page of one Kafka topic. Its path is NAME/TAB, or NAME/consumers/GROUP.
 
-import { request } from "./api.js";
+import { request, topicPath } from "./api.js";
 import { groupOffsets, topicConsumers } from "./consumers.js";
 import { DetailPage, commonFigures } from "./detail-page.js";
 import { h } from "./dom.js";
 import { bytes, count, plural, rate } from "./format.js";
-import { emptyState, figures, lag, pageHeader, streamLink, table, topicHref } from "./parts.js";
+import { emptyState, errorMessage, figures, lag, pageHeader, streamLink, table, topicHref } from "./parts.js";
 import { recordsTab } from "./records.js";
 import { badges } from "./streams.js";
 import { whenLoaded } from "./token.js";
 import { TopicBrowser } from "./topic-browser.js";
+import { configsTab } from "./topic-settings.js";
 
 // The DetailPage, while this page is open.
 let selected;
@@ -17,10 +18,10 @@ let selected;
 export const title = ([name]) => `Topic ${name}`;
 
 export function open(changed, [name, tab = "records", group]) {
-  if (selected?.name !== name || selected.group !== group) {
+  const withConfigs = tab === "settings";
+  if (selected?.name !== name || selected.group !== group || (selected.tab === "settings") !== withConfigs) {
     close();
-    const path = `/api/v2/topics/${encodeURIComponent(name)}${group ? `?${new URLSearchParams({ group })}` : ""}`;
-    selected = new DetailPage(name, (signal) => request(path, { signal }), () => onLoaded(changed));
+    selected = new DetailPage(name, (signal) => load(name, group, withConfigs, signal), () => onLoaded(changed));
     selected.group = group;
   }
   selected.selectTab(tab);
@@ -31,6 +32,14 @@ export function close() {
   selected?.close();
   selected = undefined;
 }
+
+async function load(name, group, withConfigs, signal) {
+  const details = await request(topicPath({ name }, group ? `?${new URLSearchParams({ group })}` : ""), { signal });
+  if (!withConfigs) return details;
+  return request(topicPath({ name }, "/configs"), { signal }).then((configs) => ({ ...details, configs }), (configsFailure) => ({ ...details, configsFailure }));
+}
+
+const refresh = () => void selected?.source.refresh();
 
 function onLoaded(changed) {
   const { data } = selected.source;
@@ -62,7 +71,8 @@ const tabs = (data) =>
   selected.tabs("topic", topicHref, {
     records: () => recordsTab(selected.browser),
     partitions: () => partitionsTab(data),
-    consumers: () => (selected.group ? groupOffsets(data, selected.group) : topicConsumers(data)),
+    consumers: () => (selected.group ? groupOffsets(data, selected.group, refresh) : topicConsumers(data, refresh)),
+    settings: () => (data.configs ? configsTab(data.configs, refresh) : errorMessage(data.configsFailure)),
   });
 
 const partitionsTab = ({ partitions }) => [

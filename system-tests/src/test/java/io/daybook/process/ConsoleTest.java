@@ -91,6 +91,7 @@ class ConsoleTest {
             new Page("topics/sales/partitions", "table[aria-label=Partitions]"),
             new Page("topics/sales/consumers", "table[aria-label=Consumers]"),
             new Page("topics/sales/consumers/shipping", "table[aria-label=Offsets]"),
+            new Page("topics/sales/settings", "table[aria-label=Settings]"),
             new Page("consumers", "table[aria-label=Consumers]"),
             new Page("overview", "figure:last-child canvas"),
             new Page("nodes", "table[aria-label=Proxies]"),
@@ -433,7 +434,7 @@ class ConsoleTest {
     void showsATopicAsOneRowWithItsPartitionsAndGroups() {
         open("streams");
         awaitTexts("tr[data-key^=sales] td:first-child", "sales 12 partitions", "sales/12");
-        awaitTexts("tr[data-key=sales] td:is([data-title=Records], :last-child)", "120", "35");
+        awaitTexts("tr[data-key=sales] td:is([data-title=Records], :last-child)", "120", "75");
 
         click(By.linkText("sales"));
         click(By.linkText("Partitions"));
@@ -443,10 +444,55 @@ class ConsoleTest {
         click(By.linkText("sales/10"));
         click(By.linkText("Topic sales"));
         click(By.cssSelector(".tabs a[href$='topics/sales/consumers']"));
-        awaitTexts("td[data-title=Lag]", "35");
+        awaitTexts("td[data-title=Lag]", "75");
         click(By.linkText("in 2 of 12 partitions"));
-        awaitTexts("td[data-title=Lag] strong", "30", "5");
+        awaitTexts("td[data-title=Lag] strong", "40", "30", "5");
         assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void createsAndConfiguresATopicAndResetsAGroup() throws Exception {
+        open("streams");
+        clickButton("Create topic");
+        await("#field-name").sendKeys("refunds");
+        await("#field-partitions").sendKeys("2");
+        await("#token").sendKeys(token, Keys.ENTER);
+        awaitTexts("h1", "refunds");
+        try {
+            clickButton("Edit settings");
+            replace("[name='retention.ms']", "soon" + Keys.ENTER);
+            awaitTexts("dialog .failed", shown -> shown.toString().contains("soon"));
+            replace("[name='retention.ms']", "3600000" + Keys.ENTER);
+            awaitTexts(
+                    "tr[data-key='retention.ms'] td:is([data-title=Value], [data-title=Source])", "3600000", "topic");
+            clickButton("Edit settings");
+            replace("[name='retention.ms']", Keys.ENTER.toString());
+            awaitTexts("tr[data-key='retention.ms'] td[data-title=Source]", "default");
+
+            append("refunds", "a", "b");
+            append("refunds/1", "c");
+            kafka.alterConsumerGroupOffsets(
+                            "payouts", Map.of(new TopicPartition("refunds", 0), new OffsetAndMetadata(1)))
+                    .all()
+                    .get();
+            open("topics/refunds/consumers");
+            awaitTexts("td[data-title=Lag]", "2");
+            clickButton("Reset offsets");
+            await("#field-to").sendKeys("tail", Keys.ENTER);
+            awaitTexts("dialog td", "0", "1", "2", "1", "none", "1");
+            clickButton("Reset");
+            awaitTexts("td[data-title=Lag]", "0");
+
+            open("streams/refunds/consumers");
+            await("td[data-title='Oldest unread']");
+            clickButton("Reset offsets");
+            await("#field-to").sendKeys("head", Keys.ENTER);
+            awaitTexts("dialog td", "0", "2", "0");
+            clickButton("Reset");
+            awaitTexts("td[data-title=Lag]", "2");
+        } finally {
+            kafka.deleteTopics(List.of("refunds")).all().get();
+        }
     }
 
     @Test

@@ -35,8 +35,16 @@ final class ClusterApiTest {
             description = AdminJson.parse(Objects.requireNonNull(file).readAllBytes(), Map.class);
         }
 
-        // BookieAdmin and the proxy's ConsoleApi serve these paths, not the cluster API.
-        List<String> others = List.of("bookie", "streams", "streams/{id}", "topics/{name}", "consumers", "history");
+        // BookieAdmin and the proxy serve these paths, not the cluster API.
+        List<String> others = List.of(
+                "bookie",
+                "streams",
+                "streams/{id}",
+                "topics/{name}",
+                "topics/{name}/configs",
+                "topics/{name}/reset-offsets",
+                "consumers",
+                "history");
         assertThat(((Map<?, ?>) description.get("paths")).keySet())
                 .map(Object::toString)
                 .containsExactlyInAnyOrderElementsOf(Stream.concat(api.paths().stream(), others.stream())

@@ -59,14 +59,7 @@ final class GroupAdmin {
                             opened.registry().registrations().join(),
                             proxies.tls(),
                             tokenFile == null ? null : new TokenFile(tokenFile, SystemClock.INSTANCE).get())) {
-                Integer members = groups.members(name);
-                if (members != null && members > 0) {
-                    throw new CommandFailure(
-                            ExitCode.CONFLICT,
-                            "group '%s' has members (%d); stop its consumers, and retry. One that has crashed counts until its session expires"
-                                    .formatted(name, members));
-                }
-                run(groups, members != null);
+                run(groups, groups.checkStopped(name));
                 return ExitCode.OK;
             }
         }
@@ -117,7 +110,7 @@ final class GroupAdmin {
         @Override
         void run(GroupAdminClient groups, boolean exists) {
             if (!exists && topics.isEmpty()) {
-                throw GroupCommand.notFound(name);
+                throw GroupAdminClient.notFound(name);
             }
             List<OffsetReset> resets = groups.planReset(name, topics, partition, position);
             if (resets.isEmpty()) {
@@ -152,7 +145,7 @@ final class GroupAdmin {
         @Override
         void run(GroupAdminClient groups, boolean exists) {
             if (!exists) {
-                throw GroupCommand.notFound(name);
+                throw GroupAdminClient.notFound(name);
             }
             boolean proceed = confirm.proceed("delete group '%s' and its offsets".formatted(name));
             if (proceed) {

@@ -6,14 +6,13 @@ import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.Table;
-import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
-import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.namespace.summary.GroupTopic;
+import io.daybook.proxy.kafka.admin.GroupAdminClient;
 import io.daybook.proxy.kafka.group.StoredGroups;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
@@ -41,12 +40,6 @@ import picocli.CommandLine.Parameters;
             GroupAdmin.Delete.class
         })
 public final class GroupCommand extends CommandGroup {
-
-    static CommandFailure notFound(String name) {
-        return new CommandFailure(
-                ExitCode.NOT_FOUND,
-                "there is no consumer group '%s'; 'daybook group list' shows the groups".formatted(name));
-    }
 
     /** Base class of the commands that read the groups of a namespace. */
     abstract static class Base extends ConnectedCommand {
@@ -100,7 +93,7 @@ public final class GroupCommand extends CommandGroup {
 
     @Command(
             name = "list",
-            description = 
+            description =
                     "Lists the Kafka consumer groups, with their members and their total lag in records. The lag includes all records of the partitions in which a group has not committed; the column uncommitted counts these partitions.",
             footer = {"", "Example: daybook group list"})
     static final class ListAll extends Base {
@@ -123,7 +116,8 @@ public final class GroupCommand extends CommandGroup {
             Table<GroupRow> table = new Table<>(GroupRow.class);
             for (ConsumerGroups.Group group : groups.groups()) {
                 List<GroupOffset> offsets = byGroup.getOrDefault(group, List.of());
-                List<GroupOffset> committed = offsets.stream().filter(GroupOffset::isCommitted).toList();
+                List<GroupOffset> committed =
+                        offsets.stream().filter(GroupOffset::isCommitted).toList();
                 table.add(new GroupRow(
                         // Clients choose the name, and a terminal would interpret its control characters.
                         output.json() ? group.name() : group.name().replaceAll("\\p{Cc}", "?"),
@@ -149,7 +143,7 @@ public final class GroupCommand extends CommandGroup {
         @Parameters(index = "0", paramLabel = "GROUP", description = "the group's id")
         private String name = "";
 
-        /** A row in JSON output. {@code offset} and {@code committed} are null if the group has not committed. */
+        /** A row in JSON output. {@code offset} and {@code committed} are absent if the group has not committed. */
         record PartitionJson(
                 String topic,
                 int partition,
@@ -175,7 +169,7 @@ public final class GroupCommand extends CommandGroup {
         @Override
         int run(Namespace namespace, ConsumerGroups groups, Loop loop) {
             if (groups.groups().stream().noneMatch(group -> group.name().equals(name))) {
-                throw notFound(name);
+                throw GroupAdminClient.notFound(name);
             }
             List<GroupOffset> offsets = offsets(
                     namespace,

@@ -91,6 +91,11 @@ public final class ProxyTls implements AutoCloseable {
         contexts.requireIdentity(handler.engine());
     }
 
+    /** Returns whether the certificate lacks the extended key usage clientAuth, so that a peer would reject it. */
+    public boolean isServerOnly() {
+        return contexts.credentials().isServerOnly();
+    }
+
     /** Enables TLS on outgoing connections. */
     public ClientFactoryBuilder protect(ClientFactoryBuilder connections) {
         return connections

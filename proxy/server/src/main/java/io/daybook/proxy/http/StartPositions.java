@@ -7,8 +7,10 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.List;
 
-/** Parses the query parameters that say where a read starts. */
+/** Parses the positions at which a read starts or a consumer group continues. */
 final class StartPositions {
+    static final String RESET_SYNTAX = "head, tail, an offset, or a time such as 2026-01-31T12:00:00Z";
+
     private static final List<Parameter> PARAMETERS = List.of(
             Parameter.FROM,
             Parameter.SINCE,
@@ -53,6 +55,21 @@ final class StartPositions {
             case FROM_TXID -> StartPosition.txid(query.integer(parameter, 0));
             default -> from(value);
         };
+    }
+
+    /** Parses the position to which a consumer group is reset. */
+    static StartPosition parseReset(String value) {
+        if (value.equals("head") || value.equals("tail")) {
+            return from(value);
+        }
+        if (value.matches("\\d+")) {
+            return StartPosition.offset(Integers.parse("to", value, 0, Long.MAX_VALUE));
+        }
+        try {
+            return StartPosition.time(time("to", value));
+        } catch (StreamException.Invalid malformed) {
+            throw new StreamException.Invalid("'%s' is not a position; use %s".formatted(value, RESET_SYNTAX));
+        }
     }
 
     private static StartPosition from(String value) {

@@ -4,6 +4,7 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.service.KafkaAdministration;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.SharedConnectionLimit;
 import io.daybook.proxy.wire.ProxyTls;
@@ -20,6 +21,9 @@ public interface KafkaPort extends AutoCloseable {
 
     /** Starts serving requests. */
     void serve(StreamService service, ProxyComponents components);
+
+    /** Returns the operations on topics and groups for the admin port. Must be called after {@link #serve}. */
+    KafkaAdministration administration();
 
     /** Called once before a stopping proxy hands its streams over. The port may then refuse new connections. */
     default void beforeHandOver() {}

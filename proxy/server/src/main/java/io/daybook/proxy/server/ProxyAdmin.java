@@ -20,6 +20,8 @@ import io.daybook.proxy.console.ChartLibrary;
 import io.daybook.proxy.console.ConsoleApi;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
+import io.daybook.proxy.http.TopicApi;
+import io.daybook.proxy.service.KafkaAdministration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,6 +46,7 @@ final class ProxyAdmin implements AutoCloseable {
     private final @Nullable AdminToken token;
     private volatile @Nullable HttpApi streams;
     private volatile @Nullable ConsoleApi console;
+    private volatile @Nullable TopicApi topics;
     private volatile Consumer<Metrics> namespaceMetrics = snapshot -> {};
 
     private ProxyAdmin(
@@ -71,7 +74,7 @@ final class ProxyAdmin implements AutoCloseable {
         if (cluster != null) {
             builder.serviceUnder("/api/v2/", cluster)
                     .serviceUnder(ConsoleApi.STREAMS_PATH, authenticated(this::serveConsoleApi))
-                    .serviceUnder(ConsoleApi.TOPICS_PATH, authenticated(this::serveConsoleApi))
+                    .serviceUnder(ConsoleApi.TOPICS_PATH, authenticated(this::serveTopicApi))
                     .serviceUnder(ConsoleApi.CONSUMERS_PATH, authenticated(this::serveConsoleApi))
                     .serviceUnder(ConsoleApi.HISTORY_PATH, this::serveConsoleApi)
                     .serviceUnder(ChartLibrary.PATH, ChartLibrary.service());
@@ -129,10 +132,15 @@ final class ProxyAdmin implements AutoCloseable {
         return ProxyConfig.ANY_HOST.contains(bound.host()) ? new HostPort(host, bound.port()) : bound;
     }
 
-    /** Starts to serve the paths below {@code /v1/}, and to sample {@code namespace} and its groups for the console. */
-    void serve(HttpApi api, Namespace namespace, GroupSource groups) {
+    /**
+     * Starts to serve the paths below {@code /v1/}, and to sample {@code namespace} and its groups for the console.
+     *
+     * @param kafka changes topics and groups, or null if the Kafka port is off
+     */
+    void serve(HttpApi api, Namespace namespace, GroupSource groups, @Nullable KafkaAdministration kafka) {
         if (cluster != null) {
             console = ConsoleApi.start(namespace, groups, cluster::load);
+            topics = new TopicApi(kafka, this::serveConsoleApi);
         }
         streams = api;
     }
@@ -149,6 +157,11 @@ final class ProxyAdmin implements AutoCloseable {
 
     private HttpResponse serveConsoleApi(ServiceRequestContext context, HttpRequest request) {
         ConsoleApi readyApi = console;
+        return readyApi == null ? starting() : readyApi.serve(context, request);
+    }
+
+    private HttpResponse serveTopicApi(ServiceRequestContext context, HttpRequest request) throws Exception {
+        TopicApi readyApi = topics;
         return readyApi == null ? starting() : readyApi.serve(context, request);
     }
 

@@ -249,7 +249,12 @@ public final class ProxyServer implements AutoCloseable {
         api = new HttpApi(service, authenticator);
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
-            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), current.namespace(), groups);
+            KafkaPort kafkaPort = kafka;
+            adminServer.serve(
+                    new HttpApi(service, Authenticator.DISABLED),
+                    current.namespace(),
+                    groups,
+                    kafkaPort == null ? null : kafkaPort.administration());
         }
         if (!config.failureTimeout().isZero()) {
             current.owned().detectFailures(config.failureTimeout());

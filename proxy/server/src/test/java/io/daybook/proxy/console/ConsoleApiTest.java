@@ -112,6 +112,7 @@ class ConsoleApiTest {
         "/api/v2/topics/missing, 404, missing",
         "/api/v2/topics/eu/orders, 400, is not a topic name",
         "/api/v2/topics/audit?limit=1, 400, unknown parameter 'limit'",
+        "/api/v2/topics/audit/configs, 501, set proxy.kafka.port",
         "/api/v2/history?from=1, 400, unknown parameter 'from'",
         "/api/v2/history/1, 404, unknown path"
     })

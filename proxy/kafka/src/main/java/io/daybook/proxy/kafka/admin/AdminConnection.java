@@ -40,6 +40,26 @@ final class AdminConnection implements AutoCloseable {
     private static final int REQUEST_TIMEOUT_MILLIS = 5_000;
     private static final int CALL_TIMEOUT_MILLIS = 20_000;
 
+    /** What the user must do if the credentials or the permissions of a connection are not sufficient. */
+    record Remedies(String useTls, String usePlaintext, String credentials, String permissions, String noToken) {
+        static final Remedies COMMAND = new Remedies(
+                "set client.proxy.tls.authorities, and a certificate or client.proxy.token-file",
+                "remove the settings client.proxy.tls.*",
+                "check client.proxy.token-file and client.proxy.tls.*",
+                "the caller needs the permission cursor on .groups/GROUP, and read and describe on the topics",
+                ", and set client.proxy.token-file if the proxies require tokens");
+
+        private static final String SAME_SETTINGS = "give all proxies the same proxy.tls and proxy.tokens settings";
+
+        static final Remedies PROXY = new Remedies(
+                SAME_SETTINGS,
+                SAME_SETTINGS,
+                SAME_SETTINGS,
+                "without tokens, the identity in this proxy's certificate needs the permission cursor on .groups/GROUP, and read and describe on the topic; grant them, or use the command 'group reset'",
+                "");
+    }
+
+    private final Remedies remedies;
     private final String servers;
     private final @Nullable TlsContexts tls;
     private @Nullable Secret token;
@@ -49,7 +69,8 @@ final class AdminConnection implements AutoCloseable {
      * @param processes the registered processes of the namespace
      * @param files the TLS settings for proxies, or null for plaintext
      */
-    AdminConnection(List<Registration> processes, @Nullable TlsConfig files, @Nullable Secret token) {
+    AdminConnection(
+            List<Registration> processes, @Nullable TlsConfig files, @Nullable Secret token, Remedies remedies) {
         List<Registration> proxies = processes.stream()
                 .filter(each -> !each.kafkaAddress().isEmpty())
                 .toList();
@@ -62,13 +83,21 @@ final class AdminConnection implements AutoCloseable {
             throw new StreamException.Unauthenticated(
                     Outcome.NOT_APPLIED,
                     files == null
-                            ? "the proxies require TLS; set client.proxy.tls.authorities, and a certificate or client.proxy.token-file"
-                            : "the proxies do not use TLS; remove the settings client.proxy.tls.*");
+                            ? "the proxies require TLS; " + remedies.useTls()
+                            : "the proxies do not use TLS; " + remedies.usePlaintext());
         }
         this.servers = proxies.stream().map(Registration::kafkaAddress).collect(Collectors.joining(","));
+        this.remedies = remedies;
         this.token = token;
         this.tls = files == null ? null : TlsContexts.open(files, "kafka-admin");
-        this.admin = connect();
+        try {
+            this.admin = connect();
+        } catch (RuntimeException failure) {
+            if (tls != null) {
+                tls.close();
+            }
+            throw failure;
+        }
     }
 
     private Admin connect() {
@@ -129,14 +158,10 @@ final class AdminConnection implements AutoCloseable {
     private StreamException translate(String action, Outcome outcome, Throwable failure) {
         String problem = "cannot %s: %s".formatted(action, failure.getMessage());
         if (failure instanceof AuthenticationException) {
-            return new StreamException.Unauthenticated(
-                    Outcome.NOT_APPLIED, problem + "; check client.proxy.token-file and client.proxy.tls.*");
+            return new StreamException.Unauthenticated(Outcome.NOT_APPLIED, problem + "; " + remedies.credentials());
         }
         if (failure instanceof AuthorizationException) {
-            return new StreamException.Denied(
-                    Outcome.NOT_APPLIED,
-                    problem
-                            + "; the caller needs the permission cursor on .groups/GROUP, and read and describe on the topics");
+            return new StreamException.Denied(Outcome.NOT_APPLIED, problem + "; " + remedies.permissions());
         }
         if (failure instanceof GroupNotEmptyException || failure instanceof UnknownMemberIdException) {
             return new StreamException.Invalid(
@@ -159,11 +184,7 @@ final class AdminConnection implements AutoCloseable {
         return new StreamException.Unavailable(
                 outcome,
                 "cannot %s through the Kafka ports at %s (%s); check that they can be reached from here%s"
-                        .formatted(
-                                action,
-                                servers,
-                                failure.getMessage(),
-                                token == null ? ", and set client.proxy.token-file if the proxies require tokens" : ""),
+                        .formatted(action, servers, failure.getMessage(), token == null ? remedies.noToken() : ""),
                 failure);
     }
 

@@ -28,8 +28,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes consumer groups for the command line. It sends Kafka's own calls to the running coordinator, which applies its
- * usual checks and permissions, and continues to serve its other groups.
+ * Changes consumer groups for the command line and the console. It sends Kafka's own calls to the running coordinator,
+ * which applies its usual checks and permissions, and continues to serve its other groups.
  *
  * <p>The methods block, and fail with {@link StreamException}. Not thread-safe.
  */
@@ -53,19 +53,42 @@ public final class GroupAdminClient implements AutoCloseable {
      * @param tls the TLS settings for proxies, or null for plaintext
      */
     public GroupAdminClient(List<Registration> processes, @Nullable TlsConfig tls, @Nullable Secret token) {
-        this.connection = new AdminConnection(processes, tls, token);
+        this(new AdminConnection(processes, tls, token, AdminConnection.Remedies.COMMAND));
     }
 
-    /** Returns the number of a group's members, or null if there is no such group. */
-    public @Nullable Integer members(String group) {
+    private GroupAdminClient(AdminConnection connection) {
+        this.connection = connection;
+    }
+
+    /** Connects with the credentials of a proxy. Its error messages refer to the proxy's settings. */
+    public static GroupAdminClient ofProxy(
+            List<Registration> processes, @Nullable TlsConfig tls, @Nullable Secret token) {
+        return new GroupAdminClient(new AdminConnection(processes, tls, token, AdminConnection.Remedies.PROXY));
+    }
+
+    /** Returns the failure for a group that does not exist. */
+    public static StreamException notFound(String group) {
+        return new StreamException.NotFound(
+                "there is no consumer group '%s'; 'daybook group list' shows the groups".formatted(group));
+    }
+
+    /**
+     * Checks that a group has no members, and returns whether it exists.
+     *
+     * @throws StreamException.CursorFenced if it has members, as for a cursor that a consumer holds
+     */
+    public boolean checkStopped(String group) {
         ConsumerGroupDescription description = read(
                 "describe the group",
                 admin -> admin.describeConsumerGroups(List.of(group))
                         .describedGroups()
                         .get(group));
-        return description.groupState() == GroupState.DEAD
-                ? null
-                : description.members().size();
+        if (!description.members().isEmpty()) {
+            throw new StreamException.CursorFenced(
+                    "group '%s' has members (%d); stop its consumers, and retry. One that has crashed counts until its session expires"
+                            .formatted(group, description.members().size()));
+        }
+        return description.groupState() != GroupState.DEAD;
     }
 
     /**
@@ -168,7 +191,10 @@ public final class GroupAdminClient implements AutoCloseable {
         return offsets;
     }
 
-    /** Commits new offsets. Fails with Invalid if the group has members. */
+    /**
+     * Commits new offsets. Fails with Invalid if the group has members. The coordinator checks that in the same step as
+     * the commit, so a consumer that joins meanwhile either prevents the reset or starts at the new offsets.
+     */
     public void reset(String group, List<OffsetReset> resets) {
         Map<TopicPartition, OffsetAndMetadata> offsets = resets.stream()
                 .collect(Collectors.toMap(

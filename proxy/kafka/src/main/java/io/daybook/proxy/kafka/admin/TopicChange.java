@@ -20,8 +20,8 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to configure a new or an existing topic. Kafka's admin calls and the command line both translate their
- * input to this class, so they accept and refuse the same configurations. Immutable.
+ * A request to configure a new or an existing topic. Kafka's admin calls, the console and the command line translate
+ * their input to this class, so they accept and refuse the same configurations. Immutable.
  */
 public final class TopicChange {
     /** An operation on one of Kafka's topic configs. */

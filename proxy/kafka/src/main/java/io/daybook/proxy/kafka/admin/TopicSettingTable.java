@@ -20,6 +20,7 @@ import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,6 +43,7 @@ final class TopicSettingTable {
     private static final long SEGMENT_MILLIS_MIN = 1_000;
     private static final long SEGMENT_MILLIS_MAX = Duration.ofDays(3_650).toMillis();
     private static final SortedMap<String, TopicSetting> SETTINGS = new TreeMap<>();
+    private static final Set<String> ONLY_STORED = new HashSet<>();
 
     static {
         number("retention.ms", stream -> orNoLimit(stream.retention().ageMax().toMillis()), TopicSettingTable::age);
@@ -134,6 +136,11 @@ final class TopicSettingTable {
         return all().stream()
                 .map(setting -> TieredStorage.adapt(setting, archive))
                 .toList();
+    }
+
+    /** Returns whether a config has no effect, and is only stored for Kafka's tools. */
+    static boolean isOnlyStored(String name) {
+        return ONLY_STORED.contains(name);
     }
 
     static boolean contains(String name) {
@@ -244,10 +251,12 @@ final class TopicSettingTable {
     }
 
     private static void ignored(String name, ConfigDef.Type type, Object described) {
+        ONLY_STORED.add(name);
         add(new TopicSetting(name, type, topic -> described, (topic, value) -> topic));
     }
 
     private static void ignoredChoice(String name, String described, Predicate<String> allowed, String advice) {
+        ONLY_STORED.add(name);
         add(new TopicSetting(name, STRING, topic -> described, (topic, value) -> {
             if (!allowed.test((String) value)) {
                 throw new IllegalArgumentException(advice);

@@ -1,6 +1,8 @@
 package io.daybook.proxy.kafka.server;
 
 import io.daybook.base.seam.HostPort;
+import io.daybook.proxy.kafka.admin.ConsoleAdministration;
+import io.daybook.proxy.kafka.admin.GroupAdminClient;
 import io.daybook.proxy.kafka.admin.TopicAdminApis;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.fetch.ReadApis;
@@ -9,17 +11,25 @@ import io.daybook.proxy.kafka.metadata.MetadataApis;
 import io.daybook.proxy.kafka.produce.ProduceApis;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.service.KafkaAdministration;
 import io.daybook.proxy.service.StreamService;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Creates the handlers of all APIs, and the components that they share. */
 final class KafkaApis implements AutoCloseable {
     private final ArrayDeque<Runnable> closers = new ArrayDeque<>();
+    private final KafkaAdministration administration;
 
     KafkaApis(
-            ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
+            ApiRegistry apis,
+            ProxyConfig config,
+            HostPort address,
+            StreamService service,
+            ProxyComponents components,
+            Supplier<GroupAdminClient> groupClients) {
         MetadataApis metadata = new MetadataApis(
                 apis, address, config.kafka().autoCreate(), config.kafka().defaultPartitions(), service, components);
         closers.push(metadata::close);
@@ -34,6 +44,12 @@ final class KafkaApis implements AutoCloseable {
         ProduceApis.register(apis, service, metadata.catalog(), components.loop());
         closers.push(ReadApis.register(apis, metadata.catalog(), metadata.brokers(), service, components));
         closers.push(new GroupApis(apis, metadata.catalog(), metadata.brokers(), service, components)::close);
+        administration = new ConsoleAdministration(
+                service.topics(), metadata.catalog(), config.kafka().defaultPartitions(), groupClients);
+    }
+
+    KafkaAdministration administration() {
+        return administration;
     }
 
     private static Map<String, Object> brokerConfigs() {

@@ -5,12 +5,15 @@ import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
 import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsConfig;
 import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.UnauthenticatedLimit;
+import io.daybook.proxy.kafka.admin.GroupAdminClient;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.KafkaPort;
 import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.service.KafkaAdministration;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.wire.ProxyTls;
 import io.netty.channel.Channel;
@@ -99,7 +102,8 @@ public final class KafkaServer implements KafkaPort {
     @Override
     public void serve(StreamService service, ProxyComponents components) {
         ApiRegistry registry = new ApiRegistry();
-        KafkaApis apis = new KafkaApis(registry, config, address, service, components);
+        KafkaApis apis =
+                new KafkaApis(registry, config, address, service, components, () -> connectToGroups(components));
         UnacknowledgedProducers unacknowledged = new UnacknowledgedProducers(components.loop());
         components.owned().transfers().prepareMovesWith(unacknowledged);
         serving = new Serving(
@@ -114,6 +118,26 @@ public final class KafkaServer implements KafkaPort {
                         new DisconnectLog()),
                 new MetricsByLoop<>(
                         () -> new KafkaPortMetrics(components.namespace().metrics())));
+    }
+
+    @Override
+    public KafkaAdministration administration() {
+        return Objects.requireNonNull(serving, "the port does not serve yet")
+                .apis()
+                .administration();
+    }
+
+    /** Any proxy can be a group's coordinator, so this one connects with the credentials that it has for its peers. */
+    private GroupAdminClient connectToGroups(ProxyComponents components) {
+        TlsConfig files = config.tls().files();
+        ProxyTls tls = shared.tls();
+        if (files != null && tls != null && tls.isServerOnly()) {
+            files = new TlsConfig(null, null, files.authorities(), null, files.oldVersions());
+        }
+        return GroupAdminClient.ofProxy(
+                components.namespace().registry().registrations().join(),
+                files,
+                config.access().acceptsTokens() ? shared.authenticator().proxyToken() : null);
     }
 
     private SecurityProtocol protocol() {
