@@ -104,16 +104,25 @@ class CommandProcessTest {
 
         assertThat(errorsWithVariable(selected, 0, "bookie", "list")).isEmpty();
         assertThat(errorsWithVariable(invalid, 2, "bookie", "list")).contains("invalid.yaml");
-        assertThat(errorsWithVariable(invalid, 0, "bookie", "list", "--config", selected.toString())).isEmpty();
-        assertThat(errorsWithVariable(directory.resolve("none"), 2, "bookie", "list")).contains("DAYBOOK_CONFIG");
+        assertThat(errorsWithVariable(invalid, 0, "bookie", "list", "--config", selected.toString()))
+                .isEmpty();
+        assertThat(errorsWithVariable(directory.resolve("none"), 2, "bookie", "list"))
+                .contains("DAYBOOK_CONFIG");
         // A temporary cluster must not get the settings of the user's cluster.
         errorsWithVariable(invalid, 0, "bench", "write", "--local", "--warmup", "0", "--duration", "100ms");
     }
 
     /** Runs a command with {@code DAYBOOK_CONFIG}, where it finds no dev cluster. */
     private String errorsWithVariable(Path file, int exitCode, String... arguments) throws Exception {
-        Map<String, String> environment = Map.of("DAYBOOK_CONFIG", file.toString(), "DAYBOOK_METADATA", "", "XDG_RUNTIME_DIR", Files.createTempDirectory(directory, "run").toString());
-        try (DaybookProcess command = DaybookProcess.start(Files.createTempFile(directory, "errors", ".log"), environment, List.of(arguments))) {
+        Map<String, String> environment = Map.of(
+                "DAYBOOK_CONFIG",
+                file.toString(),
+                "DAYBOOK_METADATA",
+                "",
+                "XDG_RUNTIME_DIR",
+                Files.createTempDirectory(directory, "run").toString());
+        try (DaybookProcess command = DaybookProcess.start(
+                Files.createTempFile(directory, "errors", ".log"), environment, List.of(arguments))) {
             assertThat(command.exitCode()).as(command.errors()).isEqualTo(exitCode);
             return command.errors();
         }
@@ -138,7 +147,7 @@ class CommandProcessTest {
                 assertThat(list.exitCode()).as(list.errors()).isZero();
                 assertThat(list.errors()).isEmpty();
             }
-                        checkThatVariableNamesTheConfiguration(ready.replaceFirst(".*(zk\\S+).*", "$1"));
+            checkThatVariableNamesTheConfiguration(ready.replaceFirst(".*(zk\\S+).*", "$1"));
             try (DaybookProcess missing =
                     DaybookProcess.start(directory.resolve("missing.log"), runtime, List.of("ledger", "info", "999"))) {
                 assertThat(missing.exitCode()).as(missing.errors()).isEqualTo(3);

@@ -139,11 +139,16 @@ class ProductionClusterTest {
         assertThat(refusal("daybook stream list --metadata zk://10.0.0.11/ledgers"))
                 .contains("credentials");
         String certificate = ".tls.certificate=prod/applications/orders/tls/client.pem";
-        assertThat(refusal("daybook stream read orders --set metadata" + certificate)).contains("certificate");
-        assertThat(refusal("daybook stream append direct --create --set client.stream.repair-give-up=1s --set client" + certificate + " <alice.token")).contains("bookie");
+        assertThat(refusal("daybook stream read orders --set metadata" + certificate))
+                .contains("certificate");
+        assertThat(refusal("daybook stream append direct --create --set client.stream.repair-give-up=1s --set client"
+                        + certificate + " <alice.token"))
+                .contains("bookie");
 
         run("daybook access deny client/orders --streams .groups/orders");
-        assertThat(run("prod/admin/init.sh; daybook access list")).contains("was initialized").doesNotContain(".groups");
+        assertThat(run("prod/admin/init.sh; daybook access list"))
+                .contains("was initialized")
+                .doesNotContain(".groups");
     }
 
     private void checkBackups(ServiceHost host) throws Exception {
@@ -192,7 +197,8 @@ class ProductionClusterTest {
         Files.writeString(settings, "memory: 1GiB\n", StandardOpenOption.APPEND);
         Path certificate = host.file("/etc/daybook/tls/bookie.pem");
         String expiring = Files.readString(certificate);
-        run("rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod; ssh -t 10.0.0.11 'systemctl disable daybook-zookeeper'");
+        run(
+                "rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod; ssh -t 10.0.0.11 'systemctl disable daybook-zookeeper'");
         assertThat(run(installOwn)).contains("keeping /etc/daybook/bookie.yaml").doesNotContain("restart");
         assertThat(certificate).content().isNotEqualTo(expiring).contains("CERTIFICATE");
         assertThat(host.wantedBy("multi-user.target")).doesNotContain("daybook-zookeeper.service");

@@ -38,7 +38,7 @@ public final class MetadataOption {
             throw new CommandFailure(
                     ExitCode.UNAVAILABLE,
                     "no cluster is selected and no dev cluster is running; start one with 'daybook dev', or select one with --config, --metadata, DAYBOOK_CONFIG or "
- + VARIABLE);
+                            + VARIABLE);
         }
         return found;
     }

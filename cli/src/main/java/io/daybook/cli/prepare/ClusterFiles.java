@@ -59,7 +59,8 @@ final class ClusterFiles {
         this.validity = validity;
         this.admin = new PrivateDirectory(root.resolve(ADMIN));
         this.authority = CertificateAuthority.openOrCreate(root.resolve(AUTHORITY), CLUSTER);
-        this.applicationAuthority = CertificateAuthority.openOrCreate(root.resolve(APPLICATION_AUTHORITY), CLUSTER, "Daybook applications");
+        this.applicationAuthority =
+                CertificateAuthority.openOrCreate(root.resolve(APPLICATION_AUTHORITY), CLUSTER, "Daybook applications");
         admin.add(PASSWORD, () -> "daybook:" + HexFormat.of().formatHex(TokenKey.newSecret()) + "\n");
         if (!admin.has(PUBLIC_TOKEN_KEY)) {
             TokenKey.Pair pair = TokenKey.newPair();
@@ -76,10 +77,9 @@ final class ClusterFiles {
         }
         for (Path file : List.of(
                 CertificateAuthority.keyOf(root.resolve(AUTHORITY)),
-CertificateAuthority.certificateOf(root.resolve(AUTHORITY)),
-CertificateAuthority.keyOf(root.resolve(APPLICATION_AUTHORITY)),
-CertificateAuthority.certificateOf(root.resolve(APPLICATION_AUTHORITY)),
-
+                CertificateAuthority.certificateOf(root.resolve(AUTHORITY)),
+                CertificateAuthority.keyOf(root.resolve(APPLICATION_AUTHORITY)),
+                CertificateAuthority.certificateOf(root.resolve(APPLICATION_AUTHORITY)),
                 admin.resolve(PASSWORD),
                 admin.resolve(PUBLIC_TOKEN_KEY))) {
             if (!Files.exists(file)) {
@@ -135,7 +135,8 @@ CertificateAuthority.certificateOf(root.resolve(APPLICATION_AUTHORITY)),
 
         List<String> units = new ArrayList<>();
         List<String> templates = new ArrayList<>(List.of("bookie.rules", "systemd/daybook-janitor.service"));
-        List<String> files = new ArrayList<>(List.of(PASSWORD, PUBLIC_TOKEN_KEY, PROXY_AUTHORITIES, "tls/authority.pem"));
+        List<String> files =
+                new ArrayList<>(List.of(PASSWORD, PUBLIC_TOKEN_KEY, PROXY_AUTHORITIES, "tls/authority.pem"));
         servers.forEach((kind, name) -> {
             files.add(addCertificate(directory, authority, kind, name, List.of(host)));
             templates.add(kind + ".yaml");
@@ -172,7 +173,8 @@ CertificateAuthority.certificateOf(root.resolve(APPLICATION_AUTHORITY)),
     }
 
     /** Adds a peer's certificate and that of the authority, and returns the name of the peer's file. */
-    private String addCertificate(PrivateDirectory directory, CertificateAuthority issuer, String kind, String name, List<String> hosts) {
+    private String addCertificate(
+            PrivateDirectory directory, CertificateAuthority issuer, String kind, String name, List<String> hosts) {
         String file = "tls/" + kind + ".pem";
         directory.add("tls/authority.pem", () -> certificateOf(AUTHORITY));
         directory.add(file, () -> issuer.issuePem(kind, name, hosts, validity));

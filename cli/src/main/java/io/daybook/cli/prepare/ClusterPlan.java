@@ -43,7 +43,8 @@ record ClusterPlan(String id, List<String> hosts, List<String> members, List<Str
                             .formatted(HOSTS_MIN, Set.copyOf(hosts).size()));
         }
         if (!hosts.containsAll(members) || Set.copyOf(members).size() < members.size()) {
-            throw new IllegalArgumentException("the ZooKeeper servers %s must be different hosts of the cluster".formatted(members));
+            throw new IllegalArgumentException(
+                    "the ZooKeeper servers %s must be different hosts of the cluster".formatted(members));
         }
     }
 
@@ -72,7 +73,11 @@ record ClusterPlan(String id, List<String> hosts, List<String> members, List<Str
     }
 
     static ClusterPlan create(List<String> hosts, String application) {
-        return new ClusterPlan("%016x".formatted(new SecureEntropy().nextLong()), hosts, hosts.stream().limit(HOSTS_MIN).toList(), List.of(application));
+        return new ClusterPlan(
+                "%016x".formatted(new SecureEntropy().nextLong()),
+                hosts,
+                hosts.stream().limit(HOSTS_MIN).toList(),
+                List.of(application));
     }
 
     /** Parses the result of {@link #format}. */
@@ -80,7 +85,10 @@ record ClusterPlan(String id, List<String> hosts, List<String> members, List<Str
         Properties properties = new Properties();
         properties.load(new StringReader(text));
         return new ClusterPlan(
-                properties.getProperty("id", "").strip(), list(properties, "hosts"), list(properties, "zookeeper"), list(properties, "applications"));
+                properties.getProperty("id", "").strip(),
+                list(properties, "hosts"),
+                list(properties, "zookeeper"),
+                list(properties, "applications"));
     }
 
     private static List<String> list(Properties properties, String key) {

@@ -47,7 +47,8 @@ public final class PrepareCommand implements Callable<Integer> {
             arity = "0..*",
             split = ",",
             paramLabel = "HOST",
-            description = "host name or IPv4 address at which clients reach a host (behind NAT, a name); a new cluster needs at least three")
+            description =
+                    "host name or IPv4 address at which clients reach a host (behind NAT, a name); a new cluster needs at least three")
     private List<String> hosts = new ArrayList<>();
 
     @Option(

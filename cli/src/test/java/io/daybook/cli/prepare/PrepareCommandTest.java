@@ -102,8 +102,16 @@ final class PrepareCommandTest {
         assertThat(after.get("hosts/c/metadata-password")).isEqualTo(before.get("admin/metadata-password"));
         assertThat(after.get("hosts/c/bookie.yaml")).contains("10.0.0.1:2181,a.example:2181,b:2181/");
         assertThat(certificate("hosts/c", "bookie").name()).hasToString("bookie/b4");
-        certificate("hosts/c", "proxy").chain().get(0).verify(certificate("hosts/b", "proxy").authorities().get(0).getPublicKey());
-        assertThat(certificate("applications/billing", "client").chain().get(0).getIssuerX500Principal().getName()).contains("Daybook applications");
+        certificate("hosts/c", "proxy")
+                .chain()
+                .get(0)
+                .verify(certificate("hosts/b", "proxy").authorities().get(0).getPublicKey());
+        assertThat(certificate("applications/billing", "client")
+                        .chain()
+                        .get(0)
+                        .getIssuerX500Principal()
+                        .getName())
+                .contains("Daybook applications");
     }
 
     @Test
@@ -142,7 +150,13 @@ final class PrepareCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"authority/authority-key.pem", "authority/applications/authority-key.pem", "admin/metadata-password", "admin/tokens.key.pub"})
+    @ValueSource(
+            strings = {
+                "authority/authority-key.pem",
+                "authority/applications/authority-key.pem",
+                "admin/metadata-password",
+                "admin/tokens.key.pub"
+            })
     void createsNoSecretThatTheHostsWouldNotShare(String secret) throws Exception {
         prepareThreeHosts();
         Files.delete(root().resolve(secret));
