@@ -141,7 +141,7 @@ build() {
     archive_classes
 }
 
-# Records the classes that common commands load, and creates the class archive from them. The program also runs without
+# Records the classes that common commands load, and creates the class cache from them. The program also runs without
 # an archive, so a failure is only reported.
 archive_classes() {
     jars=$app/$lib
@@ -149,11 +149,11 @@ archive_classes() {
     name_archive
     if ! "$java" "@$conf/jvm.options" -XX:TieredStopAtLevel=1 "-Djava.library.path=$jars/native" \
         "-XX:DumpLoadedClassList=$jars/classes.new" io.daybook.cli.ClassArchiveWarmup >>"$log" 2>&1 </dev/null; then
-        say "the training run for the class archive failed, so commands start more slowly; see $log"
+        say "the training run for the class cache failed, so commands start more slowly; see $log"
         return
     fi
     mv "$jars/classes.new" "$jars/classes.list"
-    create_archive || say "cannot create the class archive, so commands start more slowly; see $archive.log"
+    create_archive || say "cannot create the class cache, so commands start more slowly; see $archive.log"
 }
 
 # The microbenchmarks and JMH are not part of the program, so they are built separately.
@@ -253,7 +253,7 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = micro ]; then
 fi
 
 outdated=
-# The class archive may be created in the background, which must not start a build.
+# The class cache may be created in the background, which must not start a build.
 if stale && ! { [ "${1:-}" = --archive-classes ] && [ -n "$lib" ]; }; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
         # Maven is unavailable, for example in a container image that the checkout was copied into.

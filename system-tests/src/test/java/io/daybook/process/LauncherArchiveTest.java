@@ -84,7 +84,7 @@ class LauncherArchiveTest {
                 """);
 
         assertThat(ran.errors())
-                .contains("cannot create the class archive", ".log")
+                .contains("cannot create the class cache", ".log")
                 .hasLineCount(1);
         assertThat(ran.output().lines()).containsExactly("1", "default", "first");
     }

@@ -288,7 +288,7 @@ final class ClusterHealth {
             findings.add(Finding.of(WARNING, "suspect", "Bookie %s %s.".formatted(risk.bookie(), risk.problem()))
                     .withLocation(risk.bookie(), "")
                     .withAdvice(
-                            "Repair copies the entries back from other bookies. To see what the repair is waiting for:",
+                            "Repair copies the entries back from other bookies. An open ledger counts until it is closed, which for a stream is when its segment rolls. To see what the repair is waiting for:",
                             "daybook cluster audit"));
         }
     }

@@ -117,6 +117,8 @@ final class ClusterFiles {
     PrivateDirectory writeApplication(String name, List<String> hosts) {
         PrivateDirectory directory = new PrivateDirectory(applicationDirectory(root, name));
         Map<String, String> values = Map.of("brokers", join(hosts, ",", host -> host + ":9092"));
+        // The Java client warns if this file lacks the issuer of its own certificate.
+        directory.add("tls/authority.pem", this::bothAuthorities);
         addCertificate(directory, applicationAuthority, PeerName.CLIENT, name, List.of());
         for (String file : List.of("kafka.properties", "librdkafka.conf")) {
             directory.add(file, () -> fill(file, values));
@@ -159,7 +161,7 @@ final class ClusterFiles {
                 "ensemble", ensemble(),
                 "units", String.join(" ", units),
                 "files", String.join(" ", files));
-        directory.add(PROXY_AUTHORITIES, () -> certificateOf(AUTHORITY) + certificateOf(APPLICATION_AUTHORITY));
+        directory.add(PROXY_AUTHORITIES, this::bothAuthorities);
         directory.add(PASSWORD, () -> admin.read(PASSWORD));
         directory.add(PUBLIC_TOKEN_KEY, () -> admin.read(PUBLIC_TOKEN_KEY));
         templates.forEach(file -> directory.add(file, () -> fill(file.replace("systemd/", ""), values)));
@@ -179,6 +181,10 @@ final class ClusterFiles {
         directory.add("tls/authority.pem", () -> certificateOf(AUTHORITY));
         directory.add(file, () -> issuer.issuePem(kind, name, hosts, validity));
         return file;
+    }
+
+    private String bothAuthorities() {
+        return certificateOf(AUTHORITY) + certificateOf(APPLICATION_AUTHORITY);
     }
 
     private String certificateOf(String directory) {

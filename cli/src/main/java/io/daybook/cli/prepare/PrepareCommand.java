@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -76,7 +77,7 @@ public final class PrepareCommand implements Callable<Integer> {
         List<String> named = namedHosts();
         List<String> namedApplications = Stream.ofNullable(application).toList();
         PrivateDirectory root = new PrivateDirectory(directory.toString().isEmpty() ? Path.of(".") : directory);
-        ClusterPlan before = read(root);
+        ClusterPlan before = read(root, named);
         ClusterPlan plan = CommandFailure.checkUsage(() -> before == null
                 ? ClusterPlan.create(named, Objects.requireNonNullElse(application, DEFAULT_APPLICATION))
                 : before.with(named, namedApplications));
@@ -130,16 +131,16 @@ public final class PrepareCommand implements Callable<Integer> {
     }
 
     /** Returns the plan in {@code root}, or null if a new cluster can be prepared there. */
-    private static @Nullable ClusterPlan read(PrivateDirectory root) {
+    private static @Nullable ClusterPlan read(PrivateDirectory root, List<String> hosts) {
         Path path = root.path();
         try {
             if (root.has(ClusterPlan.FILE)) {
                 return ClusterPlan.parse(root.read(ClusterPlan.FILE));
             }
-            if (ClusterPlan.isAddress(path.toString())) {
+            if (!Files.exists(path) && looksLikeHost(path.toString(), hosts)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "the first argument is a directory, but %s is an address; put a directory before the hosts"
+                        "the first argument is a directory, but %1$s looks like a host; put a directory before the hosts, or write ./%1$s"
                                 .formatted(path));
             }
             if (Files.exists(path) && !isEmptyDirectory(path)) {
@@ -158,6 +159,14 @@ public final class PrepareCommand implements Callable<Integer> {
                     "%s is not valid: %s".formatted(path.resolve(ClusterPlan.FILE), invalid.getMessage()),
                     invalid);
         }
+    }
+
+    /** Returns whether {@code name} is an address, has the domain of a host, or differs from one only in digits. */
+    private static boolean looksLikeHost(String name, List<String> hosts) {
+        UnaryOperator<String> shape =
+                host -> host.contains(".") ? host.substring(host.indexOf('.')) : host.replaceAll("[0-9]+", "0");
+        return ClusterPlan.isAddress(name)
+                || (!name.contains("/") && hosts.stream().map(shape).anyMatch(shape.apply(name)::equals));
     }
 
     private static boolean isEmptyDirectory(Path path) throws IOException {

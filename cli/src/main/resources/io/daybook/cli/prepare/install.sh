@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs the files of this directory on {{host}}, and starts its services. Run it there as root, after installing
 # Daybook. Run it again to install changed files, such as renewed certificates. Files that you changed on the host are kept.
+# With --keep-data, the first installation accepts data in /var/lib/daybook, as after the loss of the system disk.
 set -eu
 unset CDPATH
 cd "$(dirname "$0")"
@@ -16,7 +17,11 @@ checksum() { [ ! -f "$1" ] || sha256sum <"$1" | cut -d' ' -f1; }
 recorded() { [ ! -f "$record" ] || awk -v file="$1" '$2 == file { print $1 }' "$record"; }
 target() { case $1 in systemd/*) echo "/etc/systemd/system/${1#systemd/}" ;; *) echo "/etc/daybook/$1" ;; esac; }
 
-case $* in "" | --keep-data) ;; *) fail "the only option is --keep-data" ;; esac
+case $* in
+    "" | --keep-data) ;;
+    -h | --help) sed -n '2,4s/^# //p' install.sh && exit ;;
+    *) fail "the only option is --keep-data" ;;
+esac
 [ "$(id -u)" -eq 0 ] || fail "run this script as root, for example with sudo"
 command -v daybook >/dev/null ||
     fail "daybook is not installed; install the Debian package, or link bin/daybook of the tarball into /usr/local/bin"

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -112,6 +113,8 @@ final class PrepareCommandTest {
                         .getIssuerX500Principal()
                         .getName())
                 .contains("Daybook applications");
+        assertThat(certificate("applications/billing", "client").authorities()).hasSize(2);
+        assertThat(certificate("hosts/c", "bookie").authorities()).hasSize(1);
     }
 
     @Test
@@ -189,8 +192,10 @@ final class PrepareCommandTest {
         prepare("a", "b", "c", "A").assertFailed(ExitCode.USAGE, "listed twice");
         prepare("a", "b", "c", "--application", "admin").assertFailed(ExitCode.USAGE, "administrator");
         prepare("a", "b", "c", "--application", "x/y").assertFailed(ExitCode.USAGE, "x/y");
-        CommandOutcome.daybook("cluster", "prepare", "10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4")
-                .assertFailed(ExitCode.USAGE, "put a directory before the hosts");
+        for (String hosts : List.of("10.0.0.1 10.0.0.2,10.0.0.3,10.0.0.4", "n1 n2,n3,n4", "a.lab b.lab,c.lab,d.lab")) {
+            CommandOutcome.daybook(("cluster prepare " + hosts).split(" ", -1))
+                    .assertFailed(ExitCode.USAGE, "put a directory before the hosts");
+        }
         assertThat(root()).doesNotExist();
 
         Files.createDirectories(root().resolve("photos"));
