@@ -199,7 +199,9 @@ class ProductionClusterTest {
         String expiring = Files.readString(certificate);
         run(
                 "rm -r prod/*/tls prod/*/*/tls; daybook cluster prepare prod; ssh -t 10.0.0.11 'systemctl disable daybook-zookeeper'");
-        assertThat(run(installOwn)).contains("keeping /etc/daybook/bookie.yaml").doesNotContain("restart");
+        assertThat(run(installOwn))
+                .contains("keeping /etc/daybook/bookie.yaml", "daybook-zookeeper.service is disabled")
+                .doesNotContain("restart");
         assertThat(certificate).content().isNotEqualTo(expiring).contains("CERTIFICATE");
         assertThat(host.wantedBy("multi-user.target")).doesNotContain("daybook-zookeeper.service");
 

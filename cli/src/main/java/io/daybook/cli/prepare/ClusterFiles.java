@@ -135,20 +135,18 @@ final class ClusterFiles {
         servers.put(PeerName.BOOKIE, plan.bookie(host));
         servers.put(PeerName.PROXY, "p" + plan.number(host));
 
-        List<String> units = new ArrayList<>();
         List<String> templates = new ArrayList<>(List.of("bookie.rules", "systemd/daybook-janitor.service"));
         List<String> files =
                 new ArrayList<>(List.of(PASSWORD, PUBLIC_TOKEN_KEY, PROXY_AUTHORITIES, "tls/authority.pem"));
         servers.forEach((kind, name) -> {
             files.add(addCertificate(directory, authority, kind, name, List.of(host)));
             templates.add(kind + ".yaml");
-            units.add("daybook-" + kind + ".service");
+            templates.add("systemd/daybook-" + kind + ".service");
         });
         if (plan.takesBackups(host)) {
-            templates.addAll(List.of("backup.sh", "systemd/daybook-backup.service"));
-            units.add("daybook-backup.timer");
+            templates.addAll(List.of("backup.sh", "systemd/daybook-backup.service", "systemd/daybook-backup.timer"));
         }
-        units.forEach(unit -> templates.add("systemd/" + unit));
+
         files.addAll(templates);
 
         Map<String, String> values = Map.of(
@@ -159,7 +157,6 @@ final class ClusterFiles {
                 "number", Integer.toString(plan.member(host)),
                 "members", join(plan.members(), ", ", member -> plan.member(member) + "=" + member),
                 "ensemble", ensemble(),
-                "units", String.join(" ", units),
                 "files", String.join(" ", files));
         directory.add(PROXY_AUTHORITIES, this::bothAuthorities);
         directory.add(PASSWORD, () -> admin.read(PASSWORD));

@@ -32,10 +32,10 @@ echo "$addresses" | grep -q '^127\.' || { [ -n "$addresses" ] && hostname -I | g
 installed=$(cat "$record" "$record.new" 2>/dev/null | head -n 1)
 if [ -n "$installed" ]; then
     [ "$installed" = "$identity" ] ||
-        fail "this directory is for $identity, but this machine is $installed; to reuse the machine, disable its services, and move $record and its data away"
+        fail "this directory is for $identity, but this machine is $installed; to reuse the machine, disable its services, and move /etc/daybook and its data away"
 elif ls /etc/systemd/system/multi-user.target.wants/daybook-* >/dev/null 2>&1; then
     fail "this machine has enabled Daybook services; to reuse it, disable them, and move their data away"
-elif [ $# -eq 0 ] && [ -n "$(find /var/lib/daybook/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null)" ]; then
+elif [ "$*" != --keep-data ] && [ -n "$(find /var/lib/daybook/ -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null)" ]; then
     fail "this machine has data in /var/lib/daybook; add --keep-data if it is the data of $identity, or move it away"
 fi
 
@@ -65,7 +65,7 @@ done
 
 getent passwd daybook >/dev/null ||
     useradd --system --user-group --home-dir /var/lib/daybook --shell /usr/sbin/nologin daybook
-java_home=$(sed -n 's/^JAVA_HOME=//p' /etc/daybook/environment 2>/dev/null | tr -d '"')
+java_home=$(sed -n 's/^JAVA_HOME=//p' /etc/daybook/environment 2>/dev/null | tr -d "\"'")
 JAVA_HOME=${java_home:-${JAVA_HOME:-}} setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
     fail "the user daybook cannot run Daybook; install Java 17 or later, or set JAVA_HOME in /etc/daybook/environment, and unpack the tarball where all users can read it, such as /opt"
 
@@ -85,10 +85,15 @@ done
 } >"$record.new"
 
 # Only the first installation starts services. Later, the operator may have stopped one on purpose.
-units="{{units}}"
+units="daybook-bookie.service daybook-proxy.service"
+[ ! -f zookeeper.yaml ] || units="daybook-zookeeper.service $units"
+[ ! -f backup.sh ] || units="$units daybook-backup.timer"
 [ ! -d /run/systemd/system ] || systemctl daemon-reload
 if [ -f "$record" ]; then
     case $changed in *.yaml* | *.service*) echo "restart the services whose configuration has changed, one host at a time" ;; esac
+    for unit in $units; do
+        systemctl --quiet is-enabled "$unit" || echo "$unit is disabled; to run it: systemctl enable --now $unit"
+    done
 else
     # shellcheck disable=SC2086
     systemctl --quiet enable $units
