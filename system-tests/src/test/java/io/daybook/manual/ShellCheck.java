@@ -107,7 +107,11 @@ final class ShellCheck {
             case "systemctl" ->
                 arguments -> matching(arguments, "daybook.*").forEach(unit -> Manual.find(unit + ".service"));
             case "sh" -> arguments -> check(after(arguments, "-c").get(0), false);
-            case "exec", "sudo" -> this::checkCommand;
+            case "exec" -> this::checkCommand;
+            case "sudo" ->
+                arguments -> checkCommand(arguments.stream()
+                        .dropWhile(argument -> argument.startsWith("--user="))
+                        .toList());
             case "systemd-run" -> arguments -> checkCommand(fromDaybook(arguments));
             default ->
                 OTHER_PROGRAMS.matcher(name).matches() || (name.endsWith(".sh") && Manual.FILES.contains(program))

@@ -235,6 +235,7 @@ class BackupRestoreTest {
     }
 
     @Test
+    @Tag("process")
     void restoresTheSegmentsThatACopyOfZooKeepersFilesLacks() throws Exception {
         startCluster(2);
         try (Daybook daybook = Daybook.connect(uri)) {

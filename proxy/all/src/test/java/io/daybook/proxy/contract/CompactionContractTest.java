@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CompactionContractTest extends ClientContract {
@@ -85,6 +86,7 @@ class CompactionContractTest extends ClientContract {
     }
 
     @Test
+    @Tag("extended")
     void readsBeyondAnEarlierTailOnlyAsFarAsCompactionHasOvertakenIt() {
         LogStream stream = createCompacted(daybook, name);
         try (LogReader reader = daybook.openReader(name, StartPosition.head(), WITH_HOLES);
