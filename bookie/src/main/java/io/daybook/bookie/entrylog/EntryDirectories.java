@@ -68,7 +68,7 @@ final class EntryDirectories {
         if (isWritable(directory)) {
             writable = writable.stream().filter(each -> !each.equals(directory)).toList();
             LOG.error(
-                    "storage directory {} has failed and is not written to any more: {}. The bookie continues with the other directories, and entries that cannot be read are re-replicated from other bookies. Stop the bookie, replace the disk, run 'daybook bookie rejoin', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
+                    "storage directory {} has failed and is not written to any more: {}. The bookie continues with the other directories, and entries that cannot be read are re-replicated from other bookies. Stop the bookie, replace the disk, run 'daybook bookie rejoin BOOKIE --config bookie.yaml', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
                     Objects.requireNonNullElse(directory.getParent(), directory),
                     Futures.cause(failure).toString());
             onFailure.run();

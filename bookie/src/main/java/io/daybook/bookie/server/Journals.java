@@ -214,7 +214,7 @@ final class Journals implements DurableLog {
             return;
         }
         LOG.error(
-                "journal directory {} has failed: {}. Its ledgers accept no more entries on this bookie, which continues with its other journals. Stop the bookie, replace the disk, run 'daybook bookie rejoin', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
+                "journal directory {} has failed: {}. Its ledgers accept no more entries on this bookie, which continues with its other journals. Stop the bookie, replace the disk, run 'daybook bookie rejoin BOOKIE --config bookie.yaml', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
                 directory,
                 String.valueOf(failure.getCause()));
         // The acknowledged entries are still in the write cache. The store itself reports a failed flush.

@@ -59,7 +59,7 @@ final class BookieHost implements Host {
                 && !working.contains(directories.data())
                 && directories.allJournals().stream().allMatch(BookieHost::isWorking)) {
             LOG.error(
-                    "storage directory {} has failed: {}. The bookie restarts without it, and its entries are re-replicated from other bookies. Stop the bookie, replace the disk, run 'daybook bookie rejoin', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
+                    "storage directory {} has failed: {}. The bookie restarts without it, and its entries are re-replicated from other bookies. Stop the bookie, replace the disk, run 'daybook bookie rejoin BOOKIE --config bookie.yaml', and start it. To start it without checking the other copies, use --set bookie.accept-data-loss=true",
                     directories.data(),
                     reason);
             survivingDirectories.complete(working);
