@@ -58,6 +58,14 @@ public interface EntryStore {
     Promise<StoredRecords> readRecords(
             long ledgerId, long firstEntry, int stride, int countMax, long bytesMax, Loop owner);
 
+    /**
+     * Reads consecutive entries through the page cache, without parsing or verifying them. Completes with null, and never
+     * fails, if they are few, not flushed, missing or unreadable; the caller then uses {@link #readRecords}.
+     */
+    default Promise<@Nullable UnverifiedRecords> readUnverified(UnverifiedRecords.Query query, Loop owner) {
+        return owner.completed(null);
+    }
+
     /** Lists the ids of a ledger's entries in ascending order, or completes with null if the ledger is unknown. */
     Promise<long @Nullable []> entries(long ledgerId, Loop owner);
 

@@ -32,6 +32,21 @@ public interface Conn {
      */
     void send(ByteBuf head, ByteBuf body);
 
+    /** Returns whether {@link #send(ByteBuf, FileRanges)} is supported, which it is not with TLS. */
+    default boolean sendsFiles() {
+        return false;
+    }
+
+    /**
+     * Sends {@code head} followed by {@code body} as one frame, and takes ownership of both. Closes the connection
+     * unless it {@link #sendsFiles}.
+     */
+    default void send(ByteBuf head, FileRanges body) {
+        head.release();
+        body.release();
+        close();
+    }
+
     /** Returns false while the outbound buffer is full; see {@link ConnHandler#onWritable}. */
     boolean writable();
 

@@ -3,6 +3,7 @@ package io.daybook.base.seam;
 import io.daybook.base.exec.Promise;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * An open file. It must be used only on the loop that opened it, and its promises complete on that loop. Operations
@@ -29,6 +30,21 @@ public interface DiskFile {
      * @return the number of bytes read, which is less than {@code length} only at the end of the file
      */
     Promise<Integer> read(long position, int length, ByteBuf into);
+
+    /** Returns whether {@link #lend} is supported. */
+    default boolean canLend() {
+        return false;
+    }
+
+    /**
+     * Loads ascending ranges into the page cache, so that a network thread can send them without waiting for the disk.
+     * Fails if a range cannot be read, or extends beyond the end of the file.
+     *
+     * <p>A socket can refer to the cached pages even after the release, so the ranges must never be overwritten.
+     */
+    default Promise<FileRanges> lend(List<FileRanges.Range> ranges) {
+        throw new UnsupportedOperationException(path() + " cannot be sent directly");
+    }
 
     /**
      * Makes all completed writes and the file size durable. A failed sync must never be retried, because the state of

@@ -4,12 +4,22 @@ import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.DiskFile;
+import io.daybook.base.seam.FileRanges;
 import io.netty.buffer.ByteBuf;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A {@link DiskFile} backed by a {@link FileChannel}.
@@ -20,6 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class ChannelFile implements DiskFile {
     // Zero-filling and unaligned reads are done in chunks of this size.
     private static final int CHUNK_BYTES = 1 << 20;
+
+    private static final Path NULL_DEVICE = Path.of("/dev/null");
+    private static final boolean HAS_NULL_DEVICE = Files.isWritable(NULL_DEVICE) && !Files.isRegularFile(NULL_DEVICE);
+    private static final Logger LOG = LoggerFactory.getLogger(ChannelFile.class);
 
     private final Path path;
     private final FileChannel channel;
@@ -32,6 +46,11 @@ final class ChannelFile implements DiskFile {
     private @Nullable ByteBuffer blocks;
     // Zeros for preallocation, reused because a file may grow in many steps. Used only on the worker loop.
     private @Nullable ByteBuffer zeros;
+
+    // The number of lent ranges, plus one until the file is closed. The last user closes the channel.
+    private final AtomicInteger users = new AtomicInteger(1);
+    // Used only on the worker loop.
+    private boolean closed;
 
     ChannelFile(Path path, FileChannel channel, int alignment, Loop owner, Loop worker) {
         this.path = path;
@@ -76,6 +95,55 @@ final class ChannelFile implements DiskFile {
             into.writerIndex(into.writerIndex() + count);
             return count;
         });
+    }
+
+    @Override
+    public boolean canLend() {
+        return alignment == 1 && HAS_NULL_DEVICE;
+    }
+
+    @Override
+    public Promise<FileRanges> lend(List<FileRanges.Range> ranges) {
+        return FileDisk.run(owner, worker, () -> {
+            if (closed) {
+                throw new ClosedChannelException();
+            }
+            load(ranges.get(0).position(), ranges.get(ranges.size() - 1).end());
+            users.incrementAndGet();
+            return new FileRanges(channel, ranges, this::onReturned);
+        });
+    }
+
+    /** A transfer to the null device reads the missing pages, and copies none. */
+    private void load(long from, long to) throws IOException {
+        try (FileChannel sink = FileChannel.open(NULL_DEVICE, StandardOpenOption.WRITE)) {
+            for (long at = from; at < to; ) {
+                long count = channel.transferTo(at, to - at, sink);
+                if (count <= 0) {
+                    throw new EOFException("%s ends at %d instead of %d".formatted(path, at, to));
+                }
+                at += count;
+            }
+        }
+    }
+
+    private void onReturned() {
+        if (users.decrementAndGet() == 0) {
+            try {
+                // Closing a deleted file frees its blocks, which is too slow for a network thread.
+                worker.execute(this::closeChannel);
+            } catch (RejectedExecutionException stopped) {
+                closeChannel();
+            }
+        }
+    }
+
+    private void closeChannel() {
+        try {
+            channel.close();
+        } catch (IOException failure) {
+            LOG.warn("cannot close {}: {}", path, failure.toString());
+        }
     }
 
     @Override
@@ -124,7 +192,11 @@ final class ChannelFile implements DiskFile {
     @Override
     public Promise<Void> close() {
         return FileDisk.run(owner, worker, () -> {
-            channel.close();
+            boolean wasOpen = !closed;
+            closed = true;
+            if (wasOpen && users.decrementAndGet() == 0) {
+                channel.close();
+            }
             blocks = null;
             zeros = null;
             return null;

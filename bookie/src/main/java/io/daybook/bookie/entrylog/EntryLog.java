@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -56,6 +57,8 @@ public final class EntryLog {
     private final DowngradeGuard downgradeGuard;
     private final SpareFiles spares;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
+    // The files from which sockets have been given pages. Used from any loop.
+    private final Set<Long> lent = new ConcurrentSkipListSet<>();
     // Directories with a test write in flight.
     private final Set<Path> probing = new TreeSet<>();
     private Consumer<Throwable> onRequiredDiskFailure = failure -> {};
@@ -306,8 +309,10 @@ public final class EntryLog {
             for (long number : numbers) {
                 Path path = path(number);
                 paths.remove(number);
-                deleted = deleted.thenCompose(
-                                before -> spares.recycleOrDelete(path, number, sizes.getOrDefault(number, 0L)))
+                boolean reusable = !lent.remove(number);
+                deleted = deleted.thenCompose(before -> reusable
+                                ? spares.recycleOrDelete(path, number, sizes.getOrDefault(number, 0L))
+                                : disk.delete(path, loop))
                         .exceptionally(deleteFailure -> {
                             if (!(Futures.cause(deleteFailure) instanceof NoSuchFileException)) {
                                 log.warn(
@@ -338,6 +343,16 @@ public final class EntryLog {
     /** Returns whether a file is listed or is being written. May be called from any loop. */
     public boolean has(long number) {
         return paths.containsKey(number);
+    }
+
+    /**
+     * Makes sure that a file is never overwritten, or returns false if it is already obsolete. A slow client that is sent
+     * a range of the file would otherwise receive the later data of other ledgers. May be called from any loop.
+     */
+    public boolean preventReuse(long number) {
+        lent.add(number);
+        // Keep the mark even if this fails, because the deletion may not have checked it yet.
+        return has(number);
     }
 
     /** Durably records that this bookie may have lost entries, so that it stops reporting entries as absent (R81). */

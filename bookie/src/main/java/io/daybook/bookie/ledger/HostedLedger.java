@@ -7,6 +7,7 @@ import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.EntryStore;
 import io.daybook.bookie.StoredLedger;
 import io.daybook.bookie.StoredRecords;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
@@ -15,6 +16,7 @@ import java.security.MessageDigest;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -111,6 +113,11 @@ public final class HostedLedger {
      */
     public void readRecords(long first, int stride, int countMax, long bytesMax, ReadCallback<StoredRecords> callback) {
         registry.reads().readRecords(this, first, stride, countMax, bytesMax, callback);
+    }
+
+    /** Passes the result of {@link EntryStore#readUnverified} to {@code receiver}. */
+    public void readUnverified(UnverifiedRecords.Query query, Consumer<@Nullable UnverifiedRecords> receiver) {
+        registry.reads().readUnverified(this, query, receiver);
     }
 
     /** Lists the ids of all stored entries, in ascending order. */

@@ -6,9 +6,11 @@ import io.daybook.base.exec.Promise;
 import io.daybook.bookie.EntryStore;
 import io.daybook.bookie.ReadOutcome;
 import io.daybook.bookie.StoredRecords;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +113,20 @@ public final class Reads {
                 () -> store.readRecords(ledger.id(), first, stride, countMax, bytesMax, loop),
                 records -> records.count() == 0,
                 callback);
+    }
+
+    /** Passes the result of {@link EntryStore#readUnverified} to {@code receiver}. */
+    public void readUnverified(
+            HostedLedger ledger, UnverifiedRecords.Query query, Consumer<@Nullable UnverifiedRecords> receiver) {
+        if (!ledger.loaded() || ledger.absent() || query.first() > ledger.lastEntry()) {
+            receiver.accept(null);
+            return;
+        }
+        ledger.beginOperation();
+        Futures.whenDone(store.readUnverified(query, loop), loop, (records, failure) -> {
+            receiver.accept(records);
+            ledger.endOperation();
+        });
     }
 
     private <T> void readMany(

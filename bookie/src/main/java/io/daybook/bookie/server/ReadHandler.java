@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.bookie.ledger.HostedLedger;
 import io.daybook.bookie.ledger.PollCallback;
 import io.daybook.bookie.ledger.ReadCallback;
@@ -187,7 +188,37 @@ final class ReadHandler {
     }
 
     void strided(RequestContext context, Request.StridedRead strided) {
-        long bytes = Math.min(responseBytesMax - RESPONSE_OVERHEAD_BYTES, strided.bytesMax());
+        long limit = responseBytesMax - RESPONSE_OVERHEAD_BYTES;
+        long bytes = Math.min(limit, strided.bytesMax());
+        if (!strided.unverified() || strided.stride() != 1) {
+            readVerified(context, strided, bytes);
+            return;
+        }
+        var query = new UnverifiedRecords.Query(
+                strided.ledgerId(),
+                strided.firstEntry(),
+                strided.countMax(),
+                bytes,
+                limit,
+                context.session().sendsFiles());
+        context.ledgers().ledger(strided.ledgerId()).readUnverified(query, records -> {
+            if (records == null) {
+                readVerified(context, strided, bytes);
+            } else {
+                context.respond(new Response.StridedRead(
+                        strided.tag(),
+                        Status.OK,
+                        strided.ledgerId(),
+                        strided.firstEntry(),
+                        records.count(),
+                        records.bytes(),
+                        records.layout(),
+                        records.file()));
+            }
+        });
+    }
+
+    private static void readVerified(RequestContext context, Request.StridedRead strided, long bytes) {
         context.ledgers()
                 .ledger(strided.ledgerId())
                 .readRecords(

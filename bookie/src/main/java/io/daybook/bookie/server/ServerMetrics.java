@@ -57,8 +57,8 @@ final class ServerMetrics {
         if (status == Status.OK) {
             if (response instanceof Response.Read read && read.body() != null) {
                 sent(1, read.body().readableBytes());
-            } else if (response instanceof Response.StridedRead strided && strided.records() != null) {
-                sent(strided.count(), strided.records().readableBytes());
+            } else if (response instanceof Response.StridedRead strided) {
+                sent(strided.count(), strided.size());
             } else if (response instanceof Response.BatchRead batch) {
                 long bytes = 0;
                 for (ByteBuf entry : batch.entries()) {

@@ -66,6 +66,7 @@ final class Session implements ConnHandler {
     private volatile boolean closed;
     // Whether the client is not reading its responses.
     private volatile boolean congested;
+    private volatile boolean sendsFiles;
 
     Session(
             Conn conn,
@@ -107,6 +108,11 @@ final class Session implements ConnHandler {
      */
     boolean congested() {
         return congested;
+    }
+
+    /** Returns whether the connection could send files when its last strided read began. May be called on any loop. */
+    boolean sendsFiles() {
+        return sendsFiles;
     }
 
     /** Returns whether the connection has closed. May be called on any loop. */
@@ -171,6 +177,9 @@ final class Session implements ConnHandler {
 
     private void begin(Request request) {
         int charge = charge(request);
+        if (request instanceof Request.StridedRead) {
+            sendsFiles = conn.sendsFiles();
+        }
         if (isPoll(request)) {
             if (polls >= limits.pollsPerConnection() || !serverLoop.admitsPoll()) {
                 send(StatusResponses.forRequest(request, Status.BUSY));
@@ -280,6 +289,10 @@ final class Session implements ConnHandler {
             return;
         }
         ByteBufAllocator allocator = dispatcher.allocator();
+        if (response instanceof Response.StridedRead strided && strided.file() != null) {
+            conn.send(WireV3.encodeStridedHead(strided, allocator), strided.file());
+            return;
+        }
         if (response instanceof Response.StridedRead strided && strided.records() != null) {
             conn.send(WireV3.encodeStridedHead(strided, allocator), strided.records());
             return;

@@ -6,6 +6,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.ReadOutcome;
 import io.daybook.bookie.StoredLedger;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.bookie.entrylog.LedgerNote;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -209,6 +210,18 @@ final class CacheShard {
         } else {
             reads.fetchRecords(ledgerId, entryId, lastWanted, bytesWanted, readAheadEnabled, receiver);
         }
+    }
+
+    /** See {@link io.daybook.bookie.EntryStore#readUnverified}. */
+    Promise<@Nullable UnverifiedRecords> readUnverified(UnverifiedRecords.Query query) {
+        long ledgerId = query.ledgerId();
+        long first = query.first();
+        // Ignore the read cache: verified reads fetch ahead, so a reader that hit it once would keep hitting it.
+        if (query.bytesMax() < UnverifiedRead.BYTES_MIN || hasDeletion(ledgerId) || holds(ledgerId, first)) {
+            return loop.completed(null);
+        }
+        long last = first + Math.min(query.countMax() - 1, lastBeforeCached(ledgerId, first) - first);
+        return readers.apply(ledgerId).readUnverified(query, last, loop);
     }
 
     /** Reads an entry. {@code result} is completed synchronously if the entry is cached. */

@@ -7,6 +7,7 @@ import io.daybook.base.metrics.Timer;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.DiskFile;
 import io.daybook.bookie.BookieException;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.bookie.entrylog.EntryLog;
 import io.daybook.bookie.entrylog.EntryLogFormat;
 import io.daybook.bookie.entrylog.EntryRun;
@@ -37,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EntryReader {
     /**
-     * Reads of at least this size use direct I/O. That halves their CPU cost, and sequentially read data is rarely read
-     * again, so the page cache would not help.
+     * Verified reads of at least this size use direct I/O. That halves their CPU cost, and keeps repairs and scans from
+     * filling the page cache.
      */
     private static final int DIRECT_BYTES_MIN = 256 << 10;
 
@@ -106,6 +107,55 @@ final class EntryReader {
                 caller.execute(() -> receiver.accept(fetched));
             });
         });
+    }
+
+    /**
+     * Reads entries up to {@code last} without verifying them. May be called from any loop. Completes on {@code caller},
+     * with null after any problem: the verified read that follows tells damage from a moved entry, and reports it.
+     */
+    Promise<@Nullable UnverifiedRecords> readUnverified(UnverifiedRecords.Query query, long last, Loop caller) {
+        Promise<@Nullable UnverifiedRecords> result = caller.promise();
+        loop.execute(() -> {
+            long startNanos = loop.clock().nanos();
+            UnverifiedRead plan = plan(query, last);
+            if (plan == null) {
+                result.complete(null);
+                return;
+            }
+            OpenFile key = new OpenFile(plan.file(), false);
+            Promise<DiskFile> opened = open(key);
+            Futures.whenDone(opened, loop, (file, unopened) -> {
+                if (file == null || closed) {
+                    openFiles.remove(key, opened);
+                    result.complete(null);
+                    return;
+                }
+                Promise<UnverifiedRecords> reading =
+                        query.asFile() && file.canLend() && entryLog.preventReuse(plan.file())
+                                ? plan.lend(file)
+                                : plan.read(file, buffers, () -> entryLog.has(plan.file()));
+                Futures.whenDone(reading, loop, (records, failure) -> {
+                    readTimer.record(loop.clock().nanos() - startNanos);
+                    if (records == null) {
+                        closeAfterFailure(key, opened, file);
+                    }
+                    if (!result.complete(records) && records != null) {
+                        records.release();
+                    }
+                });
+            });
+        });
+        return result;
+    }
+
+    private @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last) {
+        try {
+            checkOpen();
+            ReadRange range = index.find(query.ledgerId(), query.first(), last, query.bytesMax());
+            return range == null ? null : UnverifiedRead.plan(query, last, range);
+        } catch (BookieException.Damaged reportedByVerifiedRead) {
+            return null;
+        }
     }
 
     /** Calls {@code listener} on the read loop with the ledger and entry of each fetch that finds damage. */
@@ -208,17 +258,20 @@ final class EntryReader {
         return result;
     }
 
-    private void read(long ledgerId, long entryId, ReadRange range, Consumer<Fetched> receiver) {
-        boolean direct = range.length() >= DIRECT_BYTES_MIN;
-        OpenFile key = new OpenFile(range.file(), direct);
+    private Promise<DiskFile> open(OpenFile key) {
         Promise<DiskFile> opening = openFiles.get(key);
         if (opening == null) {
-            Disk.Access access = direct ? Disk.Access.READ_DIRECT : Disk.Access.READ;
-            opening = disk.open(entryLog.path(range.file()), access, loop);
+            Disk.Access access = key.direct() ? Disk.Access.READ_DIRECT : Disk.Access.READ;
+            opening = disk.open(entryLog.path(key.number()), access, loop);
             openFiles.put(key, opening);
             closeOldest();
         }
-        Promise<DiskFile> opened = opening;
+        return opening;
+    }
+
+    private void read(long ledgerId, long entryId, ReadRange range, Consumer<Fetched> receiver) {
+        OpenFile key = new OpenFile(range.file(), range.length() >= DIRECT_BYTES_MIN);
+        Promise<DiskFile> opened = open(key);
         Futures.whenDone(opened, loop, (file, failure) -> {
             if (file == null || closed) {
                 openFiles.remove(key, opened);

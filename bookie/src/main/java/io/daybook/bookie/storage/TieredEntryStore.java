@@ -13,6 +13,7 @@ import io.daybook.bookie.EntryStore;
 import io.daybook.bookie.ReadOutcome;
 import io.daybook.bookie.StoredLedger;
 import io.daybook.bookie.StoredRecords;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.bookie.entrylog.EntryLog;
 import io.daybook.bookie.entrylog.FileContents;
 import io.daybook.bookie.entrylog.LedgerNote;
@@ -360,6 +361,11 @@ public final class TieredEntryStore implements EntryStore {
                 new RecordRead.Request(ledgerId, firstEntry, stride, countMax, bytesMax, Records.HEADER_BYTES, false);
         new RecordRead(shard(owner), buffers, wanted, result).resume();
         return result;
+    }
+
+    @Override
+    public Promise<@Nullable UnverifiedRecords> readUnverified(UnverifiedRecords.Query query, Loop owner) {
+        return shard(owner).readUnverified(query);
     }
 
     @Override

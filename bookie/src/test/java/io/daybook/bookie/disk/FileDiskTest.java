@@ -3,6 +3,7 @@ package io.daybook.bookie.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -12,6 +13,7 @@ import io.daybook.base.seam.Disk.Access;
 import io.daybook.base.seam.DiskContract;
 import io.daybook.base.seam.DiskFile;
 import io.daybook.base.seam.DiskFullException;
+import io.daybook.base.seam.FileRanges;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.DirectMemory;
@@ -19,6 +21,8 @@ import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.EOFException;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -33,6 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -354,6 +359,27 @@ class FileDiskTest {
         @Override
         public <T> Promise<T> promise() {
             return new Promise<>(this);
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void keepsALentFileOpenUntilItIsReturned(@TempDir Path directory) throws IOException {
+        Path path = Files.write(directory.resolve("file"), new byte[100]);
+        try (ThreadLoop loop = ThreadLoop.start("main", SystemClock.INSTANCE)) {
+            DiskFile file = Async.on(loop, () -> new FileDisk(List.of(loop)).open(path, Access.READ, loop))
+                    .join();
+            assertThatThrownBy(() -> Async.on(loop, () -> file.lend(List.of(new FileRanges.Range(90, 11))))
+                            .join())
+                    .hasCauseInstanceOf(EOFException.class);
+            FileRanges lent = Async.on(loop, () -> file.lend(List.of(new FileRanges.Range(90, 10))))
+                    .join();
+
+            Async.on(loop, file::close).join();
+            Async.on(loop, file::close).join();
+            assertThat(lent.channel().isOpen()).isTrue();
+            lent.release();
+            Awaitility.await().until(() -> !lent.channel().isOpen());
         }
     }
 }

@@ -13,6 +13,7 @@ import io.daybook.bookie.DurableLog.Kind;
 import io.daybook.bookie.ReadOutcome;
 import io.daybook.bookie.StoredLedger;
 import io.daybook.bookie.StoredRecords;
+import io.daybook.bookie.UnverifiedRecords;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.journal.JournalConfig;
@@ -20,6 +21,7 @@ import io.daybook.bookie.storage.StorageConfig;
 import io.daybook.bookie.storage.StoreLoops;
 import io.daybook.bookie.storage.TieredEntryStore;
 import io.daybook.ledger.protocol.Records;
+import io.daybook.ledger.protocol.RunLayout;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.ByteBuf;
@@ -40,6 +42,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The real journals and entry store on a simulated disk, together with a model of what they must contain. */
 final class JournaledStore {
@@ -331,6 +334,7 @@ final class JournaledStore {
                     .containsExactlyElementsOf(ledger.entries.keySet());
             for (int i = 0; ids != null && i < ids.length; i += 11) {
                 verifyBatch(ledgerId, ids[i]);
+                checkUnverifiedRead(ledgerId, ids[i]);
                 verifyStridedRead(ledgerId, ids[i], 1 + i % 3);
             }
         });
@@ -356,6 +360,30 @@ final class JournaledStore {
         }
         assertThat(records.next()).isFalse();
         found.release();
+    }
+
+    /** Checks the entries of an unverified read, and returns their layout, or null if the store declines. */
+    @Nullable
+    RunLayout checkUnverifiedRead(long ledgerId, long first) {
+        UnverifiedRecords found = on(ledgerId, () -> store.readUnverified(query(ledgerId, first), owner(ledgerId)));
+        if (found == null) {
+            return null;
+        }
+        Records records = Records.of(found.bytes(), found.layout());
+        for (int i = 0; i < found.count(); i++) {
+            assertThat(records.next()).isTrue();
+            checkBody(ledgerId, first + i, records.body());
+        }
+        Records all = Records.of(found.bytes(), new RunLayout(0, found.layout().journal()));
+        while (all.next()) {
+            assertThat(all.ledgerId()).isEqualTo(ledgerId);
+        }
+        found.release();
+        return found.layout();
+    }
+
+    static UnverifiedRecords.Query query(long ledgerId, long first) {
+        return new UnverifiedRecords.Query(ledgerId, first, 150, 1 << 20, 1 << 20, false);
     }
 
     private void checkBody(long ledgerId, long entryId, ByteBuf body) {

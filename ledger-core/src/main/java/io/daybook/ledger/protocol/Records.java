@@ -1,11 +1,13 @@
 package io.daybook.ledger.protocol;
 
 import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over the entries of a strided read response. They are encoded as entry log records, so that a bookie can
  * send the bytes from its disk unchanged. Each record has a 32-bit header, the ledger id, the entry id and the body.
- * The header has the value 1 in its top four bits and the body's length in the rest.
+ * The header has the value 1 in its top four bits and the body's length in the rest. Runs that
+ * a bookie has adopted from its journal have the journal's longer header instead; see {@link RunLayout}.
  *
  * <p>The cursor borrows the buffer and does not change its indices. Every length is checked against the available
  * bytes.
@@ -17,15 +19,40 @@ public final class Records {
     private static final int KIND_ENTRY = 1;
     private static final int LENGTH_MASK = 0x0FFF_FFFF;
 
+    private static final int JOURNAL_HEADER_BYTES = 32;
+    private static final int JOURNAL_LENGTH_INDEX = 4;
+
     private final ByteBuf records;
+    private final boolean journal;
     private int at;
     private int body;
     private int length;
 
     /** Creates a cursor that is positioned before the first record. */
     public Records(ByteBuf records) {
+        this(records, false);
+    }
+
+    private Records(ByteBuf records, boolean journal) {
         this.records = records;
+        this.journal = journal;
         this.at = records.readerIndex();
+    }
+
+    /**
+     * Returns a cursor that is positioned before the first requested entry.
+     *
+     * @param layout null for verified records
+     * @throws MalformedFrameException if a record before that entry is malformed
+     */
+    public static Records of(ByteBuf records, @Nullable RunLayout layout) {
+        Records cursor = new Records(records, layout != null && layout.journal());
+        for (int left = layout == null ? 0 : layout.skipped(); left > 0; left--) {
+            if (!cursor.next()) {
+                throw malformed();
+            }
+        }
+        return cursor;
     }
 
     /**
@@ -38,14 +65,21 @@ public final class Records {
         if (left == 0) {
             return false;
         }
-        int header = left < HEADER_BYTES ? 0 : records.getInt(at);
-        if (header >>> 28 != KIND_ENTRY || (header & LENGTH_MASK) > left - HEADER_BYTES) {
-            throw new MalformedFrameException("a strided read response contains a truncated or invalid record");
+        int headerBytes = journal ? JOURNAL_HEADER_BYTES : HEADER_BYTES;
+        if (left < headerBytes || (!journal && records.getInt(at) >>> 28 != KIND_ENTRY)) {
+            throw malformed();
         }
-        length = header & LENGTH_MASK;
-        body = at + HEADER_BYTES;
+        length = journal ? records.getInt(at + JOURNAL_LENGTH_INDEX) : records.getInt(at) & LENGTH_MASK;
+        if (length < 0 || length > left - headerBytes) {
+            throw malformed();
+        }
+        body = at + headerBytes;
         at = body + length;
         return true;
+    }
+
+    private static MalformedFrameException malformed() {
+        return new MalformedFrameException("a strided read response contains a truncated or invalid record");
     }
 
     /** Returns the ledger id of the current record. */

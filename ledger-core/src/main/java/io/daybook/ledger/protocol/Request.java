@@ -182,9 +182,21 @@ public sealed interface Request {
      *     ledger
      * @param countMax the maximum number of entries, 1 or more
      * @param bytesMax the approximate size limit; the first entry is returned even if it is larger
+     * @param unverified whether the client verifies a checksum of each entry, so that the bookie need not
      */
-    record StridedRead(Tag tag, long ledgerId, long firstEntry, int stride, int countMax, long bytesMax)
+    record StridedRead(
+            Tag tag, long ledgerId, long firstEntry, int stride, int countMax, long bytesMax, boolean unverified)
             implements Request {
+        /** Creates a request for entries that the bookie verifies. */
+        public StridedRead(Tag tag, long ledgerId, long firstEntry, int stride, int countMax, long bytesMax) {
+            this(tag, ledgerId, firstEntry, stride, countMax, bytesMax, false);
+        }
+
+        /** Returns the same request for entries that the bookie verifies. */
+        public StridedRead verified() {
+            return new StridedRead(tag, ledgerId, firstEntry, stride, countMax, bytesMax);
+        }
+
         @Override
         public Operation operation() {
             return Operation.STRIDED_READ;
@@ -192,7 +204,7 @@ public sealed interface Request {
 
         @Override
         public StridedRead tagged(Tag tag) {
-            return new StridedRead(tag, ledgerId, firstEntry, stride, countMax, bytesMax);
+            return new StridedRead(tag, ledgerId, firstEntry, stride, countMax, bytesMax, unverified);
         }
     }
 

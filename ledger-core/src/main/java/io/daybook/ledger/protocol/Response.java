@@ -1,5 +1,6 @@
 package io.daybook.ledger.protocol;
 
+import io.daybook.base.seam.FileRanges;
 import io.daybook.ledger.StreamEpochs;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -156,8 +157,10 @@ public sealed interface Response {
     /**
      * The response to {@link Request.StridedRead}.
      *
-     * @param count the number of records
+     * @param count the number of entries
      * @param records the entries in the layout of {@link Records}, or null unless the status is OK
+     * @param unverified the layout of records that the bookie has not verified, or else null
+     * @param file replaces {@code records} on a bookie that sends them directly from a file
      */
     record StridedRead(
             Tag tag,
@@ -165,7 +168,21 @@ public sealed interface Response {
             long ledgerId,
             long firstEntry,
             int count,
-            @Nullable ByteBuf records) implements Response {
+            @Nullable ByteBuf records,
+            @Nullable RunLayout unverified,
+            @Nullable FileRanges file)
+            implements Response {
+        /** Creates a response with verified records. */
+        public StridedRead(
+                Tag tag, Status status, long ledgerId, long firstEntry, int count, @Nullable ByteBuf records) {
+            this(tag, status, ledgerId, firstEntry, count, records, null, null);
+        }
+
+        /** Returns the size of the records in bytes. */
+        public int size() {
+            return file != null ? file.size() : records == null ? 0 : records.readableBytes();
+        }
+
         @Override
         public Operation operation() {
             return Operation.STRIDED_READ;
@@ -180,6 +197,9 @@ public sealed interface Response {
         public void release() {
             if (records != null) {
                 records.release();
+            }
+            if (file != null) {
+                file.release();
             }
         }
     }

@@ -18,13 +18,17 @@ final class StridedWire {
                 + ProtoOut.number(2, m.firstEntry())
                 + ProtoOut.number(3, m.stride())
                 + ProtoOut.number(4, m.countMax())
-                + ProtoOut.number(5, m.bytesMax());
+                + ProtoOut.number(5, m.bytesMax())
+                + (m.unverified() ? ProtoOut.number(6, 1) : 0);
         ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.ledgerId());
         ProtoOut.number(out, 2, m.firstEntry());
         ProtoOut.number(out, 3, m.stride());
         ProtoOut.number(out, 4, m.countMax());
         ProtoOut.number(out, 5, m.bytesMax());
+        if (m.unverified()) {
+            ProtoOut.number(out, 6, 1);
+        }
         return out;
     }
 
@@ -48,20 +52,28 @@ final class StridedWire {
     }
 
     private static ByteBuf head(Response.StridedRead m, int extraCapacity, ByteBufAllocator allocator) {
-        ByteBuf records = m.records();
-        int size = records == null ? 0 : records.readableBytes();
+        boolean hasRecords = m.records() != null || m.file() != null;
+        RunLayout layout = m.unverified();
+        int size = m.size();
         int before = ProtoOut.number(1, m.status().v3())
                 + ProtoOut.number(2, m.ledgerId())
                 + ProtoOut.number(3, m.firstEntry())
-                + ProtoOut.number(4, m.count());
-        int subSize = before + (records == null ? 0 : ProtoOut.bytes(5, size));
+                + ProtoOut.number(4, m.count())
+                + (layout == null
+                        ? 0
+                        : ProtoOut.number(6, layout.skipped()) + ProtoOut.number(7, layout.journal() ? 1 : 0));
+        int subSize = before + (hasRecords ? ProtoOut.bytes(5, size) : 0);
         ByteBuf out = WireV3.response(
                 m.tag(), m.operation(), m.status(), FIELD, subSize, subSize - size + extraCapacity, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.firstEntry());
         ProtoOut.number(out, 4, m.count());
-        if (records != null) {
+        if (layout != null) {
+            ProtoOut.number(out, 6, layout.skipped());
+            ProtoOut.number(out, 7, layout.journal() ? 1 : 0);
+        }
+        if (hasRecords) {
             // This field is last, so that the records can follow without being copied.
             ProtoOut.bytesHead(out, 5, size);
         }

@@ -94,7 +94,7 @@ final class V3Reader {
             return new Request.Force(tag, numbers[1]);
         }
         if (op == Operation.STRIDED_READ && subField == STRIDED_READ) {
-            fields(frame, 0, 0b0011_1110);
+            fields(frame, 0, 0b0111_1110);
             require(0b0011_1110);
             return strided(tag);
         }
@@ -123,7 +123,8 @@ final class V3Reader {
         }
         int stride = (int) Math.min(Integer.MAX_VALUE, numbers[3]);
         int count = (int) Math.min(Integer.MAX_VALUE, numbers[4]);
-        return new Request.StridedRead(tag, numbers[1], numbers[2], stride, count, numbers[5]);
+        return new Request.StridedRead(
+                tag, numbers[1], numbers[2], stride, count, numbers[5], has(6) && numbers[6] != 0);
     }
 
     /** Decodes a response, or returns null and leaves the frame unchanged if the fast path does not apply. */
@@ -174,11 +175,13 @@ final class V3Reader {
             return new Response.Force(tag, status(), numbers[2]);
         }
         if (op == Operation.STRIDED_READ && subField == STRIDED_READ) {
-            fields(frame, 0b0010_0000, 0b0001_1110);
+            fields(frame, 0b0010_0000, 0b1101_1110);
             require(0b0001_1110);
             long first = numbers[3];
             int count = (int) numbers[4];
-            return new Response.StridedRead(tag, status(), numbers[2], first, count, has(5) ? body(frame, 5) : null);
+            RunLayout layout = has(6) ? new RunLayout((int) numbers[6], has(7) && numbers[7] != 0) : null;
+            return new Response.StridedRead(
+                    tag, status(), numbers[2], first, count, has(5) ? body(frame, 5) : null, layout, null);
         }
         return null;
     }

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * ensemble has changed (R62). If the metadata store does not respond, it searches all bookies of the cluster, but only
  * for a confirmed entry of a stream.
  *
- * <p>One response can carry several entries in two ways. A strided read works if every bookie advertises it; in a
+ * <p>One response can carry several entries in two ways. A strided read works if every registered bookie advertises it; in a
  * striped ledger (ensemble larger than the write quorum) its entries are one ensemble size apart. BookKeeper's batch
  * read works if the ledger is not striped. Otherwise each entry needs its own request.
  *
@@ -108,10 +109,16 @@ final class ReplicaReader {
         if (useBatchReads) {
             return 1;
         }
+        boolean supported = false;
         for (BookieId bookie : tail.metadata().fragmentOf(entry).bookies()) {
-            if (!clientLoop.readsStrided(bookie)) {
+            if (clientLoop.readsStrided(bookie)) {
+                supported = true;
+            } else if (clientLoop.membership().find(bookie) != null) {
                 return 0;
             }
+        }
+        if (!supported) {
+            return 0;
         }
         return replication.ensemble() == replication.writeQuorum() ? 1 : replication.ensemble();
     }
@@ -257,7 +264,14 @@ final class ReplicaReader {
             if (multiEntry && clientLoop.readsStrided(bookie)) {
                 send(
                         bookie,
-                        new Request.StridedRead(Tag.V2, ledger.value(), first, stride, count, bytesMax),
+                        new Request.StridedRead(
+                                Tag.V2,
+                                ledger.value(),
+                                first,
+                                stride,
+                                count,
+                                bytesMax,
+                                stride == 1 && digest.type() != DigestType.DUMMY),
                         Response.StridedRead.class);
             } else if (multiEntry && stride == 1 && useBatchReads) {
                 send(
@@ -280,7 +294,7 @@ final class ReplicaReader {
                             responseNanos = loop.clock().nanos();
                             search.recordLatency(bookie, responseNanos);
                             batchReadSupported |= response instanceof Response.BatchRead;
-                            onResponse(bookie, response);
+                            onResponse(bookie, request, response);
                         } else if (request instanceof Request.BatchRead
                                 && !batchReadSupported
                                 && inFlight.remove(this)) {
@@ -299,7 +313,7 @@ final class ReplicaReader {
                     });
         }
 
-        private void onResponse(BookieId bookie, Response response) {
+        private void onResponse(BookieId bookie, Request request, Response response) {
             if (!inFlight.contains(this)) {
                 // Another bookie responded first.
                 response.release();
@@ -332,7 +346,15 @@ final class ReplicaReader {
                         damage);
                 clientLoop.readMetrics().onDamaged();
             }
-            if (!entries.isEmpty()) {
+            if (damage != null
+                    && response instanceof Response.StridedRead many
+                    && many.unverified() != null
+                    && request instanceof Request.StridedRead asked
+                    && asked.unverified()) {
+                // The bookie has not seen the damage. If it verifies the same entries, it has its copy repaired.
+                entries.forEach(LedgerEntry::close);
+                send(bookie, asked.verified(), Response.StridedRead.class);
+            } else if (!entries.isEmpty()) {
                 // Return the valid entries. If a corrupt entry follows, the caller's next request starts there.
                 deliver(entries);
             } else if (damage != null) {
@@ -351,8 +373,11 @@ final class ReplicaReader {
             if (response instanceof Response.StridedRead many && many.records() != null) {
                 entries.ensureCapacity(Math.min(many.count(), 1 << 16));
                 try {
-                    Records cursor = new Records(many.records());
-                    for (long id = first; id <= last && cursor.next(); id += stride) {
+                    Records cursor = Records.of(many.records(), many.unverified());
+                    for (long id = first; id <= last && entries.size() < many.count(); id += stride) {
+                        if (!cursor.next()) {
+                            throw new MalformedFrameException("a strided read response has too few records");
+                        }
                         entries.add(digest.unpack(ledger.value(), id, cursor.body()));
                     }
                 } finally {

@@ -6,6 +6,7 @@ import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.Conn;
 import io.daybook.base.seam.ConnHandler;
+import io.daybook.base.seam.FileRanges;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
 import io.daybook.base.tls.PeerName;
@@ -14,7 +15,11 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.DefaultFileRegion;
+import io.netty.util.ReferenceCounted;
+import java.nio.channels.FileChannel;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -200,6 +205,46 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         flushLater(4 + headSize + bodySize);
     }
 
+    @Override
+    public boolean sendsFiles() {
+        return !secured;
+    }
+
+    @Override
+    public void send(ByteBuf head, FileRanges body) {
+        checkLoop();
+        if (closed || secured) {
+            Conn.super.send(head, body);
+            return;
+        }
+        int headSize = head.readableBytes();
+        int bodySize = body.size();
+        chunkWithSpace(4 + headSize).writeInt(headSize + bodySize).writeBytes(head);
+        head.release();
+        writeChunkContent();
+        List<FileRanges.Range> ranges = body.ranges();
+        for (FileRanges.Range range : ranges.subList(0, ranges.size() - 1)) {
+            write(new LentRegion(body.channel(), range, () -> {}), 0);
+        }
+        write(new LentRegion(body.channel(), ranges.get(ranges.size() - 1), body::release), bodySize);
+        flushLater(4 + headSize + bodySize);
+    }
+
+    /** A region that leaves its file open. Netty's native transport sends only this type without a copy. */
+    private static final class LentRegion extends DefaultFileRegion {
+        private final Runnable onRelease;
+
+        LentRegion(FileChannel file, FileRanges.Range range, Runnable onRelease) {
+            super(file, range.position(), range.length());
+            this.onRelease = onRelease;
+        }
+
+        @Override
+        protected void deallocate() {
+            onRelease.run();
+        }
+    }
+
     /** Returns a chunk that has space for {@code size} more bytes. */
     private ByteBuf chunkWithSpace(int size) {
         ByteBuf current = chunk;
@@ -218,6 +263,11 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
 
     /** Writes {@code large} by reference, after the bytes that are already in the chunk. */
     private void writeByReference(ByteBuf large) {
+        writeChunkContent();
+        write(large, large.readableBytes());
+    }
+
+    private void writeChunkContent() {
         ByteBuf before = chunk;
         if (before != null) {
             // Write the chunk's current content, and keep filling the rest of it.
@@ -233,7 +283,6 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
                 before.readerIndex(to);
             }
         }
-        write(large, large.readableBytes());
     }
 
     private void writeChunk(ByteBuf full) {
@@ -245,7 +294,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         }
     }
 
-    private void write(ByteBuf buffer, int counted) {
+    private void write(ReferenceCounted buffer, int counted) {
         if (counted == 0) {
             channel.write(buffer, channel.voidPromise());
             return;

@@ -62,6 +62,25 @@ final class StridedWireTest {
     }
 
     @Test
+    void carriesTheLayoutOfUnverifiedRecords() {
+        var request = new Request.StridedRead(TAG, 5, 13, 1, 100, 65536, true);
+        assertThat(WireV3.decodeRequest(WireV3.encode(request, ByteBufAllocator.DEFAULT)))
+                .isEqualTo(request);
+        var sent = new Response.StridedRead(TAG, Status.OK, 5, 13, 1, bytes(RECORDS), new RunLayout(1, false), null);
+
+        String encoded = hex(WireV3.encode(sent, ByteBufAllocator.DEFAULT));
+        var received = (Response.StridedRead) WireV3.decodeResponse(bytes(encoded));
+
+        assertThat(encoded).endsWith("2001" + "3001" + "3800" + "2a2b" + RECORDS);
+        Records records = Records.of(received.records(), received.unverified());
+        assertThat(records.next()).isTrue();
+        assertThat(records.entryId()).isEqualTo(13);
+        assertThatThrownBy(() -> Records.of(received.records(), new RunLayout(3, false)))
+                .isInstanceOf(MalformedFrameException.class);
+        received.release();
+    }
+
+    @Test
     void omitsRecordsFromErrorResponse() {
         var refused = Response.StridedRead.failed(TAG, Status.NO_SUCH_ENTRY, 5, 10);
 

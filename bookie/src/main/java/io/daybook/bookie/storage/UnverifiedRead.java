@@ -1,0 +1,90 @@
+package io.daybook.bookie.storage;
+
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.DiskFile;
+import io.daybook.base.seam.FileRanges;
+import io.daybook.bookie.BookieException;
+import io.daybook.bookie.UnverifiedRecords;
+import io.daybook.bookie.entrylog.EntryIds;
+import io.daybook.bookie.entrylog.EntryRun;
+import io.daybook.bookie.index.ReadRange;
+import io.daybook.ledger.protocol.RunLayout;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.CompositeByteBuf;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The bytes of one file that serve a read without being parsed. They are planned from the index alone, as whole runs.
+ * The bytes between runs are left out, because they can belong to other ledgers.
+ *
+ * @param count the number of consecutive entries that may be served
+ */
+record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLayout layout) {
+    /** A smaller read is better served by a verified one, which can span files and sends no unwanted entries. */
+    static final int BYTES_MIN = 128 << 10;
+
+    /** Plans a read of the entries up to {@code last} from {@code range}, or returns null if it is not worthwhile. */
+    static @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last, ReadRange range) {
+        long end = Math.min(last, range.lastEntry());
+        EntryRun head = range.runs().get(0);
+        List<FileRanges.Range> ranges = new ArrayList<>();
+        long next = head.ids().first();
+        long bytes = 0;
+        for (EntryRun run : range.runs()) {
+            EntryIds ids = run.ids();
+            if (next > end || ids.first() != next || ids.last() - ids.first() != ids.count() - 1) {
+                break;
+            }
+            add(ranges, new FileRanges.Range(run.blockOffset() + run.position(), run.bytes()));
+            bytes += run.bytes();
+            next = ids.last() + 1;
+        }
+        boolean singleEntry = next == head.ids().first() + 1;
+        if (bytes < BYTES_MIN || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
+            return null;
+        }
+        return new UnverifiedRead(
+                range.file(),
+                ranges,
+                (int) (Math.min(end, next - 1) - query.first() + 1),
+                new RunLayout((int) (query.first() - head.ids().first()), head.isAdopted()));
+    }
+
+    private static void add(List<FileRanges.Range> ranges, FileRanges.Range next) {
+        FileRanges.Range previous = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
+        if (previous != null && previous.end() == next.position()) {
+            ranges.set(ranges.size() - 1, new FileRanges.Range(previous.position(), previous.length() + next.length()));
+        } else {
+            ranges.add(next);
+        }
+    }
+
+    /** Lends the ranges of the open file. */
+    Promise<UnverifiedRecords> lend(DiskFile opened) {
+        return opened.lend(ranges).thenApply(lent -> new UnverifiedRecords(count, layout, null, lent));
+    }
+
+    /** Reads the ranges into memory, and then fails unless the file is still {@code listed}, and so was not reused. */
+    Promise<UnverifiedRecords> read(DiskFile opened, ByteBufAllocator buffers, BooleanSupplier listed) {
+        long from = ranges.get(0).position();
+        int length = (int) (ranges.get(ranges.size() - 1).end() - from);
+        ByteBuf bytes = buffers.buffer(length);
+        return opened.read(from, length, bytes)
+                .thenApply(read -> {
+                    if (read < length || !listed.getAsBoolean()) {
+                        throw new BookieException.Damaged(opened.path() + " is truncated or deleted", null);
+                    }
+                    CompositeByteBuf records = buffers.compositeBuffer(ranges.size());
+                    for (FileRanges.Range range : ranges) {
+                        records.addComponent(
+                                true, bytes.retainedSlice((int) (range.position() - from), range.length()));
+                    }
+                    return new UnverifiedRecords(count, layout, records, null);
+                })
+                .whenComplete((records, failure) -> bytes.release());
+    }
+}
