@@ -41,6 +41,7 @@ final class ReadAhead {
     private final Set<Gap.Reason> skipped;
     private final ReaderMetrics metrics;
     private final ReaderAccount account;
+    private final LentBatches lent = new LentBatches();
 
     private @Nullable SegmentCursor cursor;
     private boolean fetching;
@@ -384,7 +385,7 @@ final class ReadAhead {
         while (size < sizeMax && !atGap() && !(putBack.isEmpty() && batches.isEmpty())) {
             StoredBatch next = putBack.isEmpty() ? copyNext() : putBack.remove();
             out.add(next);
-            size += next.bytes().length;
+            size += next.size();
             offset = next.endOffset();
         }
         pageBytes += size;
@@ -398,7 +399,7 @@ final class ReadAhead {
             // The batches of a compacted segment have other boundaries than those that they replace.
             boolean overlaps = unpackedEnd == offset && batch.header().baseOffset() < offset;
             unpackedEnd = batch.header().endOffset();
-            return overlaps ? SparseBatchBuilder.suffix(batch.stored(), offset) : batch.stored();
+            return overlaps ? SparseBatchBuilder.suffix(batch.stored(), offset) : lent.handOut(batch);
         }
     }
 
@@ -528,7 +529,13 @@ final class ReadAhead {
     /** Closes the cursor and releases all buffered batches. */
     void close() {
         release();
+        lent.revokeAll();
         account.set(0);
+    }
+
+    /** Makes {@link #takeStored} lend large batches instead of copying them. May be called from any thread. */
+    void lendBatches() {
+        lent.startLending();
     }
 
     private void release() {

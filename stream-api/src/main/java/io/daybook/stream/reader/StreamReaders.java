@@ -89,6 +89,16 @@ public final class StreamReaders {
         this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(registry.get()));
     }
 
+    /**
+     * Makes a direct reader of stored batches return large ones with a {@link io.daybook.stream.BatchLease}, instead of copying them to the
+     * heap. Has no effect on other readers. May be called from any thread.
+     */
+    public static void lendBatches(StreamReader reader) {
+        if (reader instanceof TailingReader direct) {
+            direct.lendBatches();
+        }
+    }
+
     /** Returns the memory budget of these readers, which the writers of the same client share. */
     public ClientMemory memory() {
         return memory;

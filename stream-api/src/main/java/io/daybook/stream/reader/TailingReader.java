@@ -216,6 +216,10 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         }
     }
 
+    void lendBatches() {
+        readAhead.lendBatches();
+    }
+
     // ---- delivery
 
     private void accept(PendingRead request, Duration maxWait) {

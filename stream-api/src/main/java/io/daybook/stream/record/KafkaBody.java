@@ -49,6 +49,11 @@ public final class KafkaBody {
         return bytes[index + ATTRIBUTES_INDEX + 1] & CODEC_BITS;
     }
 
+    /** Returns Kafka's number for the codec of the body that starts at {@code index}. Borrows {@code bytes}. */
+    public static int codec(ByteBuf bytes, int index) {
+        return bytes.getByte(index + ATTRIBUTES_INDEX + 1) & CODEC_BITS;
+    }
+
     byte[] bytes() {
         return bytes;
     }

@@ -96,6 +96,16 @@ public final class RecordCursor {
         return of(RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes())), batch);
     }
 
+    /** Returns whether {@link #inPlace} can read a batch. */
+    public static boolean isPlain(BatchHeader header) {
+        return header.codec() == Codec.NONE && !header.hasKafkaBody() && !header.control();
+    }
+
+    /** Returns a cursor over a verified batch that {@link #isPlain}. Borrows {@code batch} for the life of the cursor. */
+    public static RecordCursor inPlace(BatchHeader header, ByteBuf batch) {
+        return of(header, batch.nioBuffer(batch.readerIndex() + header.headerLength(), header.bodyLength()));
+    }
+
     private static RecordCursor of(BatchHeader header, StoredBatch batch) {
 
         byte[] plain = batch.bytes();

@@ -18,6 +18,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
+import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.record.SparseBatchBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -373,6 +374,7 @@ final class Follower implements StreamReader {
             closeReader();
             serve(read, false);
         } else {
+            StreamReaders.lendBatches(opened);
             readPrivately(opened, read);
         }
     }

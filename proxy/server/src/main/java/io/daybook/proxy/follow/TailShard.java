@@ -140,7 +140,7 @@ final class TailShard {
             for (ReadRecord record : records) {
                 deliveredBytes.add(record.content().contentBytes());
             }
-            records.batches().forEach(batch -> deliveredBytes.add(batch.bytes().length));
+            records.batches().forEach(batch -> deliveredBytes.add(batch.size()));
         });
     }
 

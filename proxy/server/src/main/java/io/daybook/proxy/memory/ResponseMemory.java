@@ -27,7 +27,7 @@ public record ResponseMemory(Reservation reservation, ToLongFunction<ReadRecord>
                     + encodedSize.applyAsLong(record);
         }
         for (StoredBatch batch : records.batches()) {
-            bytes += OBJECT_BYTES + 2L * batch.bytes().length;
+            bytes += OBJECT_BYTES + 2L * batch.size();
         }
         return bytes;
     }

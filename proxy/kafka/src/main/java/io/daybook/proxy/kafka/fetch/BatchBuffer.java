@@ -8,7 +8,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.KafkaBody;
 import io.daybook.stream.record.RecordFormat;
-import io.netty.buffer.Unpooled;
+import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class BatchBuffer {
             long from,
             Extent extent,
             boolean shared,
-            @Nullable EncodedBatch unchanged) {
+            @Nullable UnchangedBatch unchanged) {
         int estimate() {
             return extent.estimate();
         }
@@ -92,7 +92,7 @@ final class BatchBuffer {
                 Entry entry = entryOf(batch, Math.max(end, batch.firstOffset()), shared);
                 if (entry.extent().end() > entry.from()) {
                     entries.add(entry);
-                    storedBytes += batch.bytes().length;
+                    storedBytes += batch.size();
                     estimatedBytes += entry.estimate();
                 }
                 skipTo(batch.endOffset());
@@ -108,16 +108,19 @@ final class BatchBuffer {
     }
 
     private Entry entryOf(StoredBatch batch, long from, boolean shared) {
-        BatchHeader header = RecordFormat.readHeader(Unpooled.wrappedBuffer(batch.bytes()));
+        BatchHeader header;
+        boolean hasCodec;
+        ByteBuf bytes = batch.retainBuffer();
+        try {
+            header = RecordFormat.readHeader(bytes);
+            hasCodec = header.hasKafkaBody()
+                    && codecs.contains(CompressionType.forId(KafkaBody.codec(bytes, header.headerLength())));
+        } finally {
+            bytes.release();
+        }
         // Records before the position are not sent, because they may have been deleted.
-        if (header.hasKafkaBody()
-                && batch.firstOffset() >= Math.max(position, from)
-                && codecs.contains(CompressionType.forId(KafkaBody.codec(batch.bytes(), header.headerLength())))) {
-            EncodedBatch unchanged = new EncodedBatch(
-                    batch.bytes(),
-                    header.headerLength() + KafkaBody.BATCH_INDEX,
-                    batch.firstOffset(),
-                    batch.endOffset());
+        if (hasCodec && batch.firstOffset() >= Math.max(position, from)) {
+            UnchangedBatch unchanged = new UnchangedBatch(batch, header.headerLength() + KafkaBody.BATCH_INDEX);
             return new Entry(
                     batch,
                     from,
@@ -168,6 +171,7 @@ final class BatchBuffer {
      */
     ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         List<ResponseRecords.Batch> taken = new ArrayList<>();
+        List<StoredBatch> sent = new ArrayList<>();
         int size = 0;
         while (!entries.isEmpty()) {
             Entry next = entries.getFirst();
@@ -195,14 +199,15 @@ final class BatchBuffer {
                 break;
             }
             entries.removeFirst();
-            storedBytes -= next.batch().bytes().length;
+            sent.add(next.batch());
+            storedBytes -= next.batch().size();
             estimatedBytes -= next.estimate();
         }
         if (taken.isEmpty()) {
             return ResponseRecords.EMPTY;
         }
         charge();
-        return new ResponseRecords(taken);
+        return new ResponseRecords(taken, sent);
     }
 
     /**

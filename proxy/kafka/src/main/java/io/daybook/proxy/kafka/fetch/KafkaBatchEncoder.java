@@ -7,6 +7,8 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.RecordCursor;
+import io.daybook.stream.record.RecordFormat;
+import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +28,9 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
     // A Kafka record is typically at most this much larger than a stored one.
     private static final int RECORD_GROWTH_BYTES = 8;
 
-    private final RecordCursor cursor;
+    private final StoredBatch batch;
+    // If the batch is read in place, this is valid only while the batch's buffer is retained.
+    private RecordCursor cursor;
     private final List<Run> runs = new ArrayList<>(1);
     private int size;
     private int count;
@@ -66,7 +70,19 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
      * @param createTimeOnly whether the batch has the type CreateTime even if no record has an event time
      */
     KafkaBatchEncoder(StoredBatch batch, long from, int sizeMax, boolean createTimeOnly) {
-        this.cursor = RecordCursor.ofVerified(batch);
+        this.batch = batch;
+        ByteBuf bytes = batch.retainBuffer();
+        try {
+            BatchHeader header = RecordFormat.readHeader(bytes);
+            this.cursor =
+                    RecordCursor.isPlain(header) ? RecordCursor.inPlace(header, bytes) : RecordCursor.ofVerified(batch);
+            select(from, sizeMax, createTimeOnly);
+        } finally {
+            bytes.release();
+        }
+    }
+
+    private void select(long from, int sizeMax, boolean createTimeOnly) {
         boolean sparse = cursor.header().sparse();
         Run run = null;
         while (cursor.next()) {
@@ -136,12 +152,25 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
     EncodedBatch encode() {
         byte[] bytes = new byte[size];
         writeTo(ByteBuffer.wrap(bytes));
-        return new EncodedBatch(bytes, 0, runs.get(0).baseOffset, endOffset);
+        return new EncodedBatch(bytes, endOffset);
     }
 
     @Override
     public void writeTo(ByteBuffer to) {
-        cursor.rewind();
+        ByteBuf bytes = batch.retainBuffer();
+        try {
+            if (RecordCursor.isPlain(cursor.header())) {
+                // The reader may have moved the batch to the heap since the records were selected.
+                cursor = RecordCursor.inPlace(cursor.header(), bytes);
+            }
+            cursor.rewind();
+            writeRuns(to);
+        } finally {
+            bytes.release();
+        }
+    }
+
+    private void writeRuns(ByteBuffer to) {
         for (Run run : runs) {
             int start = to.position();
             to.position(start + BatchHeaders.BYTES);

@@ -1,21 +1,15 @@
 package io.daybook.proxy.kafka.server;
 
-import io.daybook.proxy.kafka.api.ResponseRecords;
+import io.daybook.proxy.kafka.api.ResponseFrame;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelProgressiveFuture;
 import io.netty.channel.ChannelProgressiveFutureListener;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.ObjectSerializationCache;
-import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.ResponseHeader;
 
 /**
  * Encodes responses directly into the buffers that the socket sends, and charges large ones to the memory budget for
@@ -43,16 +37,18 @@ final class ResponseSender {
 
     /** Queues a response until the next {@link #flush}. */
     void write(RequestHeader request, AbstractResponse response) {
-        ByteBuf frame = encode(request, response);
+        ResponseFrame frame = ResponseFrame.encode(request, response, channel.alloc());
         unflushed = true;
-        if (frame.readableBytes() <= FREE_BYTES) {
-            channel.write(frame, channel.voidPromise());
+        if (frame.heldBytes() <= FREE_BYTES) {
+            frame.parts().forEach(part -> channel.write(part, channel.voidPromise()));
             return;
         }
         Reservation memory = budget.newReservation();
-        memory.resize(frame.readableBytes());
+        memory.resize(frame.heldBytes());
         memory.awaitClient(evict);
-        channel.write(frame, channel.newProgressivePromise().addListener(new ChannelProgressiveFutureListener() {
+        var listener = new ChannelProgressiveFutureListener() {
+            private int unsent = frame.parts().size();
+
             @Override
             public void operationProgressed(ChannelProgressiveFuture write, long progress, long total) {
                 memory.awaitClient(evict);
@@ -60,9 +56,14 @@ final class ResponseSender {
 
             @Override
             public void operationComplete(ChannelProgressiveFuture write) {
-                memory.close();
+                if (--unsent == 0) {
+                    memory.close();
+                }
             }
-        }));
+        };
+        frame.parts()
+                .forEach(part ->
+                        channel.write(part, channel.newProgressivePromise().addListener(listener)));
     }
 
     /** Queues the empty frame that accepts a bare SASL token. */
@@ -71,44 +72,10 @@ final class ResponseSender {
         channel.write(channel.alloc().ioBuffer(Integer.BYTES).writeInt(0), channel.voidPromise());
     }
 
-    private ByteBuf encode(RequestHeader request, AbstractResponse response) {
-        ResponseHeader header = request.toResponseHeader();
-        ObjectSerializationCache cache = new ObjectSerializationCache();
-        int size = header.data().size(cache, header.headerVersion())
-                + response.data().size(cache, request.apiVersion());
-        int total = Integer.BYTES + size;
-        ByteBuf frame = channel.alloc().ioBuffer(total, total);
-        try {
-            ByteBufferAccessor output = new Output(frame.nioBuffer(0, total));
-            output.writeInt(size);
-            header.data().write(output, cache, header.headerVersion());
-            response.data().write(output, cache, request.apiVersion());
-            return frame.writerIndex(total);
-        } catch (RuntimeException failure) {
-            frame.release();
-            throw failure;
-        }
-    }
-
     void flush() {
         if (unflushed) {
             unflushed = false;
             channel.flush();
-        }
-    }
-
-    private static final class Output extends ByteBufferAccessor {
-        Output(ByteBuffer frame) {
-            super(frame);
-        }
-
-        @Override
-        public void writeRecords(BaseRecords records) {
-            if (records instanceof ResponseRecords batches) {
-                batches.writeTo(buffer());
-            } else {
-                super.writeRecords(records);
-            }
         }
     }
 }

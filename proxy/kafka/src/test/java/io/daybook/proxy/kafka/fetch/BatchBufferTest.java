@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.time.SystemClock;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.stream.BatchLease;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.RecordHeader;
@@ -17,7 +18,9 @@ import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
 import io.daybook.stream.record.SparseBatchBuilder;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -90,6 +93,25 @@ class BatchBufferTest {
             assertThat(batch.nextOffset()).isEqualTo(firstOffset + decoded.size());
         }
         return decoded;
+    }
+
+    @Test
+    void convertsALentBatchInPlaceEvenIfItIsRevokedMeanwhile() {
+        List<LogRecord> written = IntStream.range(0, 40).mapToObj(i -> record()).toList();
+        byte[] bytes = batch(0, written, Codec.NONE).bytes();
+        ByteBuf memory = Unpooled.wrappedBuffer(bytes);
+        BatchLease lease = new BatchLease(memory);
+        BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
+        buffer.add(List.of(new StoredBatch(0, written.size(), new byte[0], lease)), false);
+
+        List<LogRecord> read = decode(buffer.take(bytes.length / 2, true, true), 0);
+        ResponseRecords rest = buffer.take(1 << 24, true, true);
+        assertThat(lease.isLent()).isTrue();
+        lease.revoke();
+        Arrays.fill(bytes, (byte) -1);
+        read.addAll(decode(rest, read.size()));
+
+        assertThat(read).isEqualTo(written);
     }
 
     @Test

@@ -1,0 +1,54 @@
+package io.daybook.stream.reader;
+
+import io.daybook.stream.BatchLease;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.record.RecordBatch;
+import java.util.ArrayDeque;
+
+/**
+ * Hands out the stored batches of one reader, and keeps track of those that are still in the reader's buffers.
+ *
+ * <p>Thread safety: confined to the reader's loop, except {@link #startLending}.
+ */
+final class LentBatches {
+    // A smaller batch is cheap to copy, and could keep a much larger buffer allocated.
+    static final int BATCH_BYTES_MIN = 8 << 10;
+    // Limits the memory of batches that the consumer has dropped without a release.
+    static final int LENT_BYTES_MAX = 8 << 20;
+
+    // Oldest first.
+    private final ArrayDeque<BatchLease> leases = new ArrayDeque<>(0);
+    private long bytes;
+    private volatile boolean lending;
+
+    void startLending() {
+        lending = true;
+    }
+
+    /** Returns a copy of {@code batch}, or a batch that shares its buffer. Borrows {@code batch}. */
+    StoredBatch handOut(RecordBatch batch) {
+        if (!lending || batch.size() < BATCH_BYTES_MIN || batch.header().sparse()) {
+            return batch.stored();
+        }
+        while (!leases.isEmpty() && (!leases.element().isLent() || bytes + batch.size() > LENT_BYTES_MAX)) {
+            revokeOldest();
+        }
+        BatchLease lease = new BatchLease(batch.frame());
+        leases.add(lease);
+        bytes += lease.size();
+        return new StoredBatch(batch.header().baseOffset(), batch.header().recordCount(), new byte[0], lease);
+    }
+
+    /** Takes all buffers back. */
+    void revokeAll() {
+        while (!leases.isEmpty()) {
+            revokeOldest();
+        }
+    }
+
+    private void revokeOldest() {
+        BatchLease oldest = leases.remove();
+        bytes -= oldest.size();
+        oldest.revoke();
+    }
+}
