@@ -131,7 +131,8 @@ final class ConfigBuildersTest {
                                 tls,
                                 33,
                                 MetadataSecurity.of(files),
-                                seconds(5))),
+                                seconds(5),
+                                "a")),
                 pair(ReaderConfig.DEFAULT, reader),
                 pair(WriterConfig.DEFAULT, writer),
                 pair(

@@ -8,6 +8,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.tls.TlsSettings;
+import io.daybook.ledger.metadata.Labels;
 import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.placement.PlacementConfig;
 import io.daybook.ledger.session.EntryLimit;
@@ -40,6 +41,8 @@ import java.util.Objects;
  * @param loops the number of event loop threads over which ledgers and streams are spread
  * @param metadataSecurity the encryption and authentication of the connection to ZooKeeper
  * @param sessionTimeout how long ZooKeeper keeps the session of this client while it is out of contact
+ * @param zone the zone in which this client runs, or the empty string; reads prefer bookies whose label {@code zone}
+ *     has this value
  */
 public record ClientConfig(
         Duration addTimeout,
@@ -57,10 +60,12 @@ public record ClientConfig(
         TlsSettings tls,
         int loops,
         @Internal MetadataSecurity metadataSecurity,
-        Duration sessionTimeout)
+        Duration sessionTimeout,
+        String zone)
         implements ClientSettings {
 
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
+    private static final String ZONE_RULE = "must consist of at most 63 letters, digits and - _ . : /";
 
     /** The default settings, which are listed in docs/reference/configuration.md. */
     public static final ClientConfig DEFAULT = new ClientConfig(
@@ -97,6 +102,8 @@ public record ClientConfig(
         Objects.requireNonNull(placement, "placement is null");
         Objects.requireNonNull(tls, "tls is null");
         Objects.requireNonNull(metadataSecurity, "metadataSecurity is null");
+        Objects.requireNonNull(zone, "zone is null");
+        Check.argument(Labels.isValue(zone), "zone is '%s' but %s", zone, ZONE_RULE);
         Check.argument(
                 sessionTimeout.toMillis() > 0 && sessionTimeout.toDays() == 0,
                 "session-timeout is %s but must be positive and less than a day",
@@ -150,7 +157,8 @@ public record ClientConfig(
                 tls,
                 loops,
                 MetadataSecurity.NONE,
-                SESSION_TIMEOUT);
+                SESSION_TIMEOUT,
+                "");
     }
 
     /** Creates a configuration with the default number of loops. New code should use {@link #builder}. */
@@ -296,6 +304,10 @@ public record ClientConfig(
         if (!wire.equals("v2") && !wire.equals("v3")) {
             section.problem("wire", "must be v2 (less work per entry) or v3, not '" + wire + "'");
         }
+        String zone = section.text("zone", "");
+        if (!Labels.isValue(zone)) {
+            section.problem("zone", ZONE_RULE + ", not '" + zone + "'");
+        }
         return new ClientConfig(
                 section.duration("add-timeout", DEFAULT.addTimeout, ms, hour),
                 section.duration("read-timeout", DEFAULT.readTimeout, ms, hour),
@@ -310,7 +322,10 @@ public record ClientConfig(
                 wire.equals("v3") ? Wire.V3 : Wire.V2,
                 PlacementConfig.from(section.section("placement")),
                 TlsSettings.from(section.section("tls"), false),
-                section.integer("loops", DEFAULT.loops, 1, Loops.CLIENT_COUNT_MAX));
+                section.integer("loops", DEFAULT.loops, 1, Loops.CLIENT_COUNT_MAX),
+                MetadataSecurity.NONE,
+                SESSION_TIMEOUT,
+                Labels.isValue(zone) ? zone : "");
     }
 
     /** Returns a copy with a different placement policy. */
@@ -370,6 +385,7 @@ public record ClientConfig(
         private int loops;
         private MetadataSecurity metadataSecurity;
         private Duration sessionTimeout;
+        private String zone;
 
         private Builder(ClientConfig from) {
             addTimeout = from.addTimeout;
@@ -388,6 +404,7 @@ public record ClientConfig(
             loops = from.loops;
             metadataSecurity = from.metadataSecurity;
             sessionTimeout = from.sessionTimeout;
+            zone = from.zone;
         }
 
         /** Sets how long a bookie may take to acknowledge an entry. */
@@ -503,6 +520,16 @@ public record ClientConfig(
         }
 
         /**
+         * Sets the zone in which this client runs. Among equally healthy copies, reads prefer one in this zone.
+         *
+         * @param zone a value of the bookies' label {@code zone}, or the empty string for no preference
+         */
+        public Builder zone(String zone) {
+            this.zone = Objects.requireNonNull(zone, "zone must not be null");
+            return this;
+        }
+
+        /**
          * Returns the configuration. The builder can be used again.
          *
          * @throws IllegalArgumentException if a value is out of range
@@ -524,7 +551,8 @@ public record ClientConfig(
                     tls,
                     loops,
                     metadataSecurity,
-                    sessionTimeout);
+                    sessionTimeout,
+                    zone);
         }
     }
 }

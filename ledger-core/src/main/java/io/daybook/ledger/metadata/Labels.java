@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import io.daybook.base.Internal;
 import java.util.Collections;
 import java.util.Locale;
 import java.util.SortedMap;
@@ -59,7 +60,7 @@ public record Labels(SortedMap<String, String> byKey) {
                     "'%s' is not a valid label: write key=value with a key of lower-case letters, digits and '-', such as zone=a, rack=r1",
                     item.strip());
             require(
-                    consistsOf(value, "-_.:/") && (equals < 0 || !value.isEmpty()),
+                    isValue(value) && (equals < 0 || !value.isEmpty()),
                     "the value of label '%s' must consist of at most 63 letters, digits and - _ . : /",
                     key);
             require(
@@ -82,6 +83,16 @@ public record Labels(SortedMap<String, String> byKey) {
                 weight,
                 WEIGHT_MAX);
         return parsed;
+    }
+
+    /**
+     * Returns whether {@code text} is empty or a valid value of a label.
+     *
+     * @hidden
+     */
+    @Internal
+    public static boolean isValue(String text) {
+        return consistsOf(text, "-_.:/");
     }
 
     /** Parses the labels in a bookie's registration without validating them. Labels without a key are skipped. */

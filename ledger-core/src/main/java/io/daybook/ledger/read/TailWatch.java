@@ -21,13 +21,16 @@ import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.MetadataFailures;
+import io.daybook.ledger.session.ReplicaSelector;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +46,8 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>A bookie that is silent or recently failed a read is polled only if all others have failed too. When a poll fails, the next
  *       healthy bookie is polled immediately.
+ *   <li>A healthy bookie in the client's zone is polled first. A second poll that leaves the zone then requests no
+ *       entry, unless it turns out that the local bookie lags.
  *   <li>If one poll times out normally and the other does not return soon after, the other is abandoned.
  *   <li>After a response that arrives early without progress, the next poll is delayed with exponential backoff until
  *       the LAC advances, which prevents a busy loop.
@@ -65,6 +70,14 @@ final class TailWatch {
     private static final Duration IDLE_RETRY_DELAY = Duration.ofMinutes(1);
 
     private static final Duration SECOND_POLL_DELAY = Duration.ofMillis(20);
+
+    /** How long a bookie in the client's zone may report an entry later than one in another zone. */
+    private static final Duration LOCAL_POLL_GRACE = Duration.ofMillis(10);
+
+    /** An entry id that no ledger reaches. */
+    private static final long UNUSED_ENTRY = 1L << 62;
+
+    private static final Tag POLL_TAG = new Tag(Tag.V3, 0, 0);
     private static final Duration INITIAL_BACKOFF = Duration.ofMillis(2);
     private static final Duration MAX_BACKOFF = Duration.ofMillis(200);
 
@@ -411,27 +424,19 @@ final class TailWatch {
         } else {
             secondPoll = poll;
         }
-        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, timeout.toMillis());
         int pollRound = round;
         long sentNanos = loop.clock().nanos();
+        Consumer<Response.@Nullable Read> done = response -> {
+            poll.finished = true;
+            onResponse(pollRound, sentNanos, timeout, knownLac, response);
+        };
         pollsInFlight++;
-        Futures.whenDone(
-                clientLoop
-                        .bookies()
-                        .call(
-                                bookie,
-                                request,
-                                Response.Read.class,
-                                timeout.plus(clientLoop.config().readTimeout())),
-                loop,
-                (response, failure) -> {
-                    poll.finished = true;
-                    if (response == null) {
-                        // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
-                        clientLoop.slowBookies().add(bookie, String.valueOf(failure));
-                    }
-                    onResponse(pollRound, sentNanos, timeout, knownLac, response);
-                });
+        LongPoll first = Objects.requireNonNull(firstPoll);
+        if (clientLoop.locality().isLocal(first.bookie) && clientLoop.locality().isRemote(bookie)) {
+            pollWithoutEntry(bookie, knownLac, timeout, first, done);
+        } else {
+            pollWithEntry(bookie, knownLac, timeout, done);
+        }
         if (pollsInFlight == 1 && replication.writeQuorum() > 1) {
             timer = loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
                 timer = null;
@@ -440,6 +445,66 @@ final class TailWatch {
                 }
             });
         }
+    }
+
+    private void pollWithEntry(
+            BookieId bookie, long knownLac, Duration timeout, Consumer<Response.@Nullable Read> done) {
+        call(bookie, Request.Read.poll(POLL_TAG, ledger.value(), knownLac, timeout.toMillis()), timeout, done);
+    }
+
+    /**
+     * Polls a bookie in another zone as a backup for the {@code local} poll, so that an entry does not arrive twice.
+     *
+     * <p>The protocol has no poll for the LAC alone: without the piggyback flag, the bookie reads the requested entry
+     * when the poll ends. This poll therefore requests an entry that cannot exist, and its response only signals that
+     * something has happened. If the local poll does not end the round shortly after that, a normal poll follows.
+     */
+    private void pollWithoutEntry(
+            BookieId bookie, long knownLac, Duration timeout, LongPoll local, Consumer<Response.@Nullable Read> done) {
+        int pollRound = round;
+        long deadlineNanos = loop.clock().nanos() + timeout.toNanos();
+        Runnable followUp = () -> {
+            long leftMillis =
+                    Duration.ofNanos(deadlineNanos - loop.clock().nanos()).toMillis();
+            if (pollRound == round && leftMillis > 0) {
+                pollWithEntry(bookie, knownLac, Duration.ofMillis(leftMillis), done);
+            } else {
+                // The round has ended or the poll has timed out. The next round finds any progress that it missed.
+                done.accept(new Response.Read(
+                        POLL_TAG, Status.OK, ledger.value(), -1, null, Response.Read.ABSENT, Response.Read.ABSENT));
+            }
+        };
+        Request signal = new Request.Read(
+                POLL_TAG, ledger.value(), UNUSED_ENTRY, false, null, true, knownLac, timeout.toMillis(), false);
+        call(bookie, signal, timeout, response -> {
+            if (response == null) {
+                done.accept(null);
+                return;
+            }
+            response.release();
+            if (pollRound == round && !local.finished) {
+                loop.schedule(LOCAL_POLL_GRACE.toNanos(), followUp);
+            } else {
+                followUp.run();
+            }
+        });
+    }
+
+    /** Sends a long poll, and passes its response to {@code done}, or null if it has failed. */
+    private void call(BookieId bookie, Request poll, Duration timeout, Consumer<Response.@Nullable Read> done) {
+        Duration callTimeout = timeout.plus(clientLoop.config().readTimeout());
+        Futures.whenDone(
+                clientLoop.bookies().call(bookie, poll, Response.Read.class, callTimeout),
+                loop,
+                (response, failure) -> {
+                    if (response == null) {
+                        // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
+                        clientLoop.slowBookies().add(bookie, String.valueOf(failure));
+                    } else {
+                        clientLoop.onBytesRead(bookie, response);
+                    }
+                    done.accept(response);
+                });
     }
 
     /**
@@ -462,19 +527,23 @@ final class TailWatch {
 
     /**
      * Chooses the bookie to poll next, and returns its index in the write set of {@code entry}. The bookie with the
-     * lowest penalty comes first, and the bookie of this round's first poll is skipped.
+     * lowest rank comes first, and the bookie of this round's first poll is skipped.
      */
     private int next(Fragment fragment, long entry) {
         int copies = replication.writeQuorum();
         int best = -1;
-        long lowestPenalty = Long.MAX_VALUE;
-        for (int i = 0; i < copies && lowestPenalty > 0; i++) {
+        // A local bookie that rejects polls or lacks the ledger has no penalty, and responds before a second poll is
+        // due. After such a response the bookies take turns, or no other one would ever be polled.
+        boolean preferLocal = backoff.equals(INITIAL_BACKOFF);
+        ReplicaSelector replicas = clientLoop.replicas();
+        long lowestRank = Long.MAX_VALUE;
+        for (int i = 0; i < copies && lowestRank > 0; i++) {
             int replica = (nextReplica + i) % copies;
             BookieId bookie = bookie(fragment, entry, replica);
             if (pollsInFlight == 0 || firstPoll == null || !bookie.equals(firstPoll.bookie)) {
-                long penalty = clientLoop.replicas().penalty(bookie);
-                if (penalty < lowestPenalty) {
-                    lowestPenalty = penalty;
+                long rank = preferLocal ? replicas.rank(bookie) : replicas.penalty(bookie);
+                if (rank < lowestRank) {
+                    lowestRank = rank;
                     best = replica;
                 }
             }

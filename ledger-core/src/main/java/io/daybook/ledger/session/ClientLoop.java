@@ -14,8 +14,10 @@ import io.daybook.ledger.placement.Candidates;
 import io.daybook.ledger.placement.Choice;
 import io.daybook.ledger.placement.PlacementPolicy;
 import io.daybook.ledger.placement.Quarantine;
+import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.transport.Bookies;
 import io.daybook.ledger.transport.Buffers;
+import io.netty.buffer.ByteBuf;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -66,6 +68,7 @@ public final class ClientLoop {
     private final Quarantine quarantine;
     private final Quarantine slowBookies;
     private final LacAnnouncer.RateLimiter lacRateLimiter;
+    private final Locality locality;
     private final ReplicaSelector replicas;
     private final AddBatcher batcher;
     private final Set<Handle> handles = new LinkedHashSet<>();
@@ -110,9 +113,11 @@ public final class ClientLoop {
         this.quarantine = quarantine;
         this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
         this.lacRateLimiter = new LacAnnouncer.RateLimiter(loop);
+        this.locality = new Locality(config.zone(), () -> registered.get().topology());
         this.replicas = new ReplicaSelector(
                 slowBookies,
                 connections.bookies()::silentNanos,
+                locality::isLocal,
                 config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
     }
@@ -154,6 +159,31 @@ public final class ClientLoop {
     /** Returns the metrics of this loop's readers. */
     public ReadMetrics readMetrics() {
         return readMetrics;
+    }
+
+    /** Counts {@code bytes} of entries that {@code bookie} has sent to a reader, whether or not they are used. */
+    public void onBytesRead(BookieId bookie, long bytes) {
+        readMetrics.onBytesRead(bytes, locality.isRemote(bookie));
+    }
+
+    /** Counts the entries of a response to a read. Borrows {@code response}, which must not have been consumed. */
+    public void onBytesRead(BookieId bookie, Response response) {
+        long bytes = 0;
+        if (response instanceof Response.StridedRead many && many.records() != null) {
+            bytes = many.records().readableBytes();
+        } else if (response instanceof Response.BatchRead many) {
+            for (ByteBuf entry : many.entries()) {
+                bytes += entry.readableBytes();
+            }
+        } else if (response instanceof Response.Read one && one.body() != null) {
+            bytes = one.body().readableBytes();
+        }
+        onBytesRead(bookie, bytes);
+    }
+
+    /** Returns which bookies are in this client's zone. */
+    public Locality locality() {
+        return locality;
     }
 
     /** Returns the metrics of this loop's writers and recoveries. */

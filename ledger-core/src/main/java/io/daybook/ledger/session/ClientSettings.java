@@ -33,6 +33,10 @@ public interface ClientSettings {
 
     DataSize frameSizeMax();
 
+    default String zone() {
+        return "";
+    }
+
     /** Returns the maximum payload size of an entry, in bytes. */
     int payloadBytesMax();
 

@@ -18,6 +18,8 @@ public final class ReadMetrics {
     private final Counter damaged;
     private final Counter lost;
     private final Counter hedged;
+    private final Counter bytes;
+    private final Counter crossZoneBytes;
 
     public ReadMetrics(Metrics metrics) {
         this.metrics = metrics;
@@ -27,6 +29,8 @@ public final class ReadMetrics {
         this.damaged = metrics.counter("daybook.client.read.damaged");
         this.lost = metrics.counter("daybook.client.read.lost");
         this.hedged = metrics.counter("daybook.client.read.hedged");
+        this.bytes = metrics.counter("daybook.client.read.bytes");
+        this.crossZoneBytes = metrics.counter("daybook.client.read.cross.zone.bytes");
     }
 
     /** Returns the registry that holds these metrics. */
@@ -38,6 +42,14 @@ public final class ReadMetrics {
     public void onRead(long nanos, int attempts) {
         reads.record(nanos);
         tries.add(attempts);
+    }
+
+    /** Records the size of the entries in a response. */
+    void onBytesRead(long count, boolean crossedZones) {
+        bytes.add(count);
+        if (crossedZones) {
+            crossZoneBytes.add(count);
+        }
     }
 
     /** Records a read that failed after it was sent to {@code attempts} bookies. */

@@ -7,6 +7,7 @@ import io.daybook.ledger.Replication;
 import io.daybook.ledger.placement.Quarantine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Chooses the order in which the replicas of an entry are read, and decides when to send a speculative (hedged) read to
  * a second bookie.
  *
- * <p><b>Order.</b> Bookies that recently failed or were slow come after the others, and silent ones come last. Consecutive entries are grouped into
- * <i>runs</i> of a few megabytes. All entries of a run are read from the same bookies if possible, so that their disks
- * read sequentially.
+ * <p><b>Order.</b> Bookies that recently failed or were slow come after the others, and silent ones come last. Among
+ * equally healthy bookies, those in the client's zone come first. Consecutive entries are grouped into <i>runs</i> of a
+ * few megabytes. All entries of a run are read from the same bookies if possible, so that their disks read
+ * sequentially.
  *
  * <p><b>Hedging.</b> A read is hedged after about twice the recent 99th percentile latency, which is measured
  * separately for single-entry and multi-entry reads. Only one read in twenty may be hedged, so that the load does not
@@ -42,6 +44,7 @@ public final class ReplicaSelector {
 
     private final Quarantine slow;
     private final ToLongFunction<BookieId> silentNanos;
+    private final Predicate<BookieId> local;
     private final long delayMaxNanos;
     private final Latencies singleEntryLatencies = new Latencies();
     private final Latencies multiEntryLatencies = new Latencies();
@@ -52,11 +55,14 @@ public final class ReplicaSelector {
      *
      * @param slow the bookies that recently failed or were slow
      * @param silentNanos returns for how long a bookie has sent nothing although a response was due
+     * @param local returns whether a bookie is in the client's zone
      * @param delayMaxNanos the maximum hedge delay, which also applies until enough latencies are known
      */
-    ReplicaSelector(Quarantine slow, ToLongFunction<BookieId> silentNanos, long delayMaxNanos) {
+    ReplicaSelector(
+            Quarantine slow, ToLongFunction<BookieId> silentNanos, Predicate<BookieId> local, long delayMaxNanos) {
         this.slow = slow;
         this.silentNanos = silentNanos;
+        this.local = local;
         this.delayMaxNanos = delayMaxNanos;
     }
 
@@ -72,6 +78,11 @@ public final class ReplicaSelector {
     public long penalty(BookieId bookie) {
         long silence = silentNanos.applyAsLong(bookie);
         return (silence >= Math.min(delayMaxNanos, SILENCE_MAX_NANOS) ? silence : 0) + (slow.contains(bookie) ? 1 : 0);
+    }
+
+    /** Returns the sort key of {@code bookie}, lowest first. The zone only decides between equal penalties. */
+    public long rank(BookieId bookie) {
+        return 2 * penalty(bookie) + (local.test(bookie) ? 0 : 1);
     }
 
     /**
@@ -91,18 +102,18 @@ public final class ReplicaSelector {
         int copies = replication.writeQuorum();
         BookieId[] order = new BookieId[copies];
         int preferred = preferred(ledger, replication, entry, entryBytes);
-        long[] penalties = new long[copies];
+        long[] ranks = new long[copies];
         for (int i = 0; i < copies; i++) {
             BookieId bookie = fragment.bookies().get(replication.slot(entry, (preferred + i) % copies));
-            long penalty = penalty(bookie);
-            // A stable insertion sort, which reads each penalty once, because other loops change them.
+            long rank = rank(bookie);
+            // A stable insertion sort, which reads each rank once, because other loops change them.
             int at = i;
-            for (; at > 0 && penalties[at - 1] > penalty; at--) {
+            for (; at > 0 && ranks[at - 1] > rank; at--) {
                 order[at] = order[at - 1];
-                penalties[at] = penalties[at - 1];
+                ranks[at] = ranks[at - 1];
             }
             order[at] = bookie;
-            penalties[at] = penalty;
+            ranks[at] = rank;
         }
         return new Search(order, multiEntry);
     }

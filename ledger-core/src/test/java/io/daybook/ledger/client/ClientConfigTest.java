@@ -77,6 +77,7 @@ final class ClientConfigTest {
         "ensemble-changes-max,-1",
         "frame-size-max,1B",
         "wire,v1",
+        "zone,eu west",
         "placement.policy,nearest",
         "placement.strictness,maybe",
         "placement.domains-min,0"

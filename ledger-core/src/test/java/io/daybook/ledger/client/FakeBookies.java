@@ -193,6 +193,10 @@ public final class FakeBookies {
             Runnable finish = () -> {
                 if (!done[0]) {
                     done[0] = true;
+                    if (!poll.piggyback()) {
+                        reply.accept(handle(fake, poll));
+                        return;
+                    }
                     byte[] entry = ledger.lac > poll.previousLac() ? ledger.entries.get(poll.previousLac() + 1) : null;
                     reply.accept(new Response.Read(
                             poll.tag(),

@@ -21,7 +21,7 @@ final class ReplicaSelectorTest {
     private final Quarantine slow = new Quarantine(new SimWorld(1).node("n").clock(), Duration.ofSeconds(5));
     private final Map<BookieId, Long> silentNanos = new HashMap<>();
     private final ReplicaSelector replicas =
-            new ReplicaSelector(slow, bookie -> silentNanos.getOrDefault(bookie, 0L), 200 * MILLI);
+            new ReplicaSelector(slow, bookie -> silentNanos.getOrDefault(bookie, 0L), bookie -> false, 200 * MILLI);
 
     private ReplicaSelector.Search search(long entry, boolean several) {
         return replicas.search(

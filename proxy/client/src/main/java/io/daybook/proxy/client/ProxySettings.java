@@ -47,7 +47,8 @@ public final class ProxySettings {
             "client.stream.recovery-timeout",
             "client.window-entries",
             "client.window-size",
-            "client.wire");
+            "client.wire",
+            "client.zone");
 
     private ProxySettings() {}
 
