@@ -292,6 +292,7 @@ final class ReplicaReader {
                     (response, failure) -> {
                         if (response != null) {
                             responseNanos = loop.clock().nanos();
+                            clientLoop.onBytesRead(bookie, response);
                             search.recordLatency(bookie, responseNanos);
                             batchReadSupported |= response instanceof Response.BatchRead;
                             onResponse(bookie, request, response);
