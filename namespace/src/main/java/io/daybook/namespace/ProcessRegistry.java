@@ -31,6 +31,7 @@ public interface ProcessRegistry {
      * @param evictable whether the process responds to challenges, and returns after an eviction
      * @param silent whether a challenge for its silence is pending
      * @param onProbation whether it has recently returned from an eviction
+     * @param zone the zone in which it runs, or the empty string
      * @hidden
      */
     record Registration(
@@ -41,10 +42,11 @@ public interface ProcessRegistry {
             String instanceId,
             boolean evictable,
             boolean silent,
-            boolean onProbation) {
+            boolean onProbation,
+            String zone) {
         /** Creates the registration of a process that cannot be evicted, and whose id is unknown. */
         public Registration(String address, String kafkaAddress, boolean draining, long createdMillis) {
-            this(address, kafkaAddress, draining, createdMillis, "", false, false, false);
+            this(address, kafkaAddress, draining, createdMillis, "", false, false, false, "");
         }
     }
 
@@ -114,6 +116,12 @@ public interface ProcessRegistry {
      * @param kafkaAddress the advertised {@code host:port}
      */
     CompletableFuture<Void> publishKafkaAddress(String kafkaAddress);
+
+    /** Adds the zone in which this process runs to its registration. */
+    CompletableFuture<Void> publishZone(String zone);
+
+    /** Returns the zone that was passed to {@link #publishZone}, or the empty string. */
+    String zone();
 
     /**
      * Records in the registration of this process whether it is draining. The write is retried in the background until

@@ -71,6 +71,8 @@ public final class Instances implements Ownership, ProcessRegistry {
     private final SettlingTime renewal;
     private final List<InstanceSubscription> subscriptions = new CopyOnWriteArrayList<>();
 
+    private volatile String zone = "";
+
     /**
      * Creates an instance with a random id, which is not registered yet.
      *
@@ -228,7 +230,8 @@ public final class Instances implements Ownership, ProcessRegistry {
                 id,
                 record.getResponseTimeoutMs() > 0,
                 record.getChallenge() == Suspicion.SILENT,
-                record.getProbation());
+                record.getProbation(),
+                record.getRegion());
     }
 
     static InstanceRecord parse(MetaStore.Node node) {
@@ -261,6 +264,17 @@ public final class Instances implements Ownership, ProcessRegistry {
     @Override
     public CompletableFuture<Void> publishKafkaAddress(String next) {
         return Async.on(loop, () -> own.update(record -> record.setKafkaAddress(next), PUBLISH_TIMEOUT));
+    }
+
+    @Override
+    public CompletableFuture<Void> publishZone(String next) {
+        zone = next;
+        return Async.on(loop, () -> own.update(record -> record.setRegion(next), PUBLISH_TIMEOUT));
+    }
+
+    @Override
+    public String zone() {
+        return zone;
     }
 
     @Override

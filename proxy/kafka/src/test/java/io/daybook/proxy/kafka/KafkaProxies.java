@@ -57,8 +57,11 @@ public final class KafkaProxies implements AutoCloseable {
     }
 
     public ProxyProcess start(ProxyConfig config, MetadataUri metadata) {
-        ProxyProcess proxy =
-                ProxyProcess.start(new ProxyProcess.Config(metadata, ClientConfig.DEFAULT, namespace, config));
+        return start(config, metadata, ClientConfig.DEFAULT);
+    }
+
+    public ProxyProcess start(ProxyConfig config, MetadataUri metadata, ClientConfig client) {
+        ProxyProcess proxy = ProxyProcess.start(new ProxyProcess.Config(metadata, client, namespace, config));
         proxies.add(proxy);
         return proxy;
     }

@@ -191,6 +191,9 @@ public final class ProxyProcess implements AutoCloseable {
                         config.client().sessionTimeout(),
                         loop));
             }
+            if (!config.client().zone().isEmpty()) {
+                namespace.registry().publishZone(config.client().zone()).join();
+            }
             service = server.begin(namespace, cluster.loops(), access);
         } catch (RuntimeException failure) {
             // The server takes ownership of the namespace only if begin() succeeds.

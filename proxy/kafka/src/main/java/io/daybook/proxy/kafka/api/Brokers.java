@@ -30,4 +30,10 @@ public interface Brokers {
      * @param owner the address of the stream's owner, or empty if it has none
      */
     Optional<Node> leader(String stream, String owner);
+
+    /**
+     * Returns the broker in {@code rack} to which this proxy should send a consumer of a partition (KIP-392). Returns
+     * nothing if this proxy is in that rack, does not lead the partition, or lists no healthy replica there.
+     */
+    Optional<Node> readReplica(Topic.Partition partition, int replicationFactor, String rack);
 }

@@ -47,6 +47,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private final FetchSession session;
     private final ServingOrder order = new ServingOrder();
     private final UnavailablePartitions unavailable = new UnavailablePartitions();
+    private final RackRedirects redirects = new RackRedirects();
     private long respondedNanos;
 
     FetchConnection(FetchComponents components, FetchSession session, EventExecutor executor) {
@@ -73,7 +74,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
             return CompletableFuture.completedFuture(FetchResponse.of(new FetchResponseData()
                     .setErrorCode(Errors.forException(refused).code())));
         }
-        PendingFetch fetch = new PendingFetch(request, wanted, this, order, components, clock.nanos() - respondedNanos);
+        PendingFetch fetch =
+                new PendingFetch(request, wanted, this, order, redirects, components, clock.nanos() - respondedNanos);
         current = fetch;
         fetch.start();
         return fetch.results().thenApply(results -> {

@@ -143,6 +143,7 @@ final class FetchSession {
         Reported next = new Reported(result.highWatermark(), result.logStartOffset());
         return !next.equals(reported.put(target, next))
                 || result.errorCode() != Errors.NONE.code()
+                || FetchResponse.isPreferredReplica(result)
                 || FetchResponse.recordsSize(result) > 0;
     }
 

@@ -14,6 +14,7 @@ import io.daybook.stream.StreamInfo;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
@@ -77,6 +78,13 @@ final class PartitionStreams {
         return brokers.at(partition.owner())
                 .filter(owner -> !owner.equals(brokers.self()))
                 .isPresent();
+    }
+
+    /** See {@link Brokers#readReplica}. The rack is empty if the consumer has none. */
+    Optional<Node> readReplica(Topic topic, Topic.Partition partition, String rack) {
+        return rack.isEmpty()
+                ? Optional.empty()
+                : brokers.readReplica(partition, topic.settings().replicationFactor(), rack);
     }
 
     /** See {@link ReadOperations#describe}. */

@@ -17,11 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -33,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One Fetch request, from its arrival until its response. The response is sent when {@code min_bytes} are buffered,
- * when a partition has an error that a retry would not clear, or after {@code max_wait_ms}.
+ * when a partition has an error that a retry would not clear or is redirected to a proxy in the consumer's rack, or
+ * after {@code max_wait_ms}.
  *
  * <p>A Kafka broker returns the records that exist when a fetch arrives, so this class first waits until it has read
  * them. Each wait is limited, so that one unavailable partition does not hold up the others:
@@ -83,7 +86,7 @@ final class PendingFetch {
         void onFinished();
     }
 
-    /** A requested partition. It has neither a reader nor an error while its topic is being looked up. */
+    /** A requested partition. It has no reader, error or read replica while its topic is being looked up. */
     private static final class Slot {
         private final FetchTarget target;
         private final long rank;
@@ -91,6 +94,7 @@ final class PendingFetch {
         private final int bytesMax;
         private @Nullable PartitionReader reader;
         private Errors refusal = Errors.NONE;
+        private @Nullable Node readReplica;
         private ResponseRecords records = ResponseRecords.EMPTY;
 
         Slot(FetchTarget target, FetchTarget.Position wanted, long rank) {
@@ -124,6 +128,7 @@ final class PendingFetch {
     private final FetchRequestData message;
     private final Readers readers;
     private final ServingOrder order;
+    private final RackRedirects redirects;
     private final FetchComponents components;
     private final EventExecutor executor;
     private final Clock clock;
@@ -149,12 +154,14 @@ final class PendingFetch {
             Map<FetchTarget, FetchTarget.Position> wanted,
             Readers readers,
             ServingOrder order,
+            RackRedirects redirects,
             FetchComponents components,
             long pauseNanos) {
         this.request = request;
         this.message = request.message(FetchRequest.class).data();
         this.readers = readers;
         this.order = order;
+        this.redirects = redirects;
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
@@ -231,6 +238,9 @@ final class PendingFetch {
             Topic topic = completedLookup.join();
             TopicPartition partition = new TopicPartition(topic.name(), slot.target.index());
             LogStream stream = components.streams().stream(topic, partition.partition());
+            if (redirectToRack(slot, topic)) {
+                return;
+            }
             if (current == null
                     || !current.stream().equals(stream.id())
                     || !current.partition().equals(partition)) {
@@ -255,6 +265,19 @@ final class PendingFetch {
                 topic.config().eventTimes() && !topic.settings().declared().containsKey(Topic.TIMESTAMP_TYPE));
         buffer.setCodecs(ConsumerCodecs.of(
                 topic.settings(), request.context().clientInformation.softwareName(), request.version()));
+    }
+
+    /** Names a proxy in the consumer's rack instead of serving the partition (KIP-392), and returns whether it did. */
+    private boolean redirectToRack(Slot slot, Topic topic) {
+        Topic.Partition partition = topic.partitions().get(slot.target.index());
+        Optional<Node> replica = components.streams().readReplica(topic, partition, message.rackId());
+        if (replica.isEmpty() || !redirects.tryRedirect(slot.target, slot.offset, clock.nanos())) {
+            return false;
+        }
+        readers.discard(slot.target);
+        slot.reader = null;
+        slot.readReplica = replica.get();
+        return true;
     }
 
     /**
@@ -365,7 +388,7 @@ final class PendingFetch {
         long bytesBefore = 0;
         for (Slot slot : ranked) {
             PartitionReader reader = slot.reader;
-            if (slot.error() != Errors.NONE) {
+            if (slot.error() != Errors.NONE || slot.readReplica != null) {
                 continue;
             }
             if (reader == null || reader.tail() < 0 || reader.isLocating()) {
@@ -397,7 +420,7 @@ final class PendingFetch {
         for (Slot slot : ranked) {
             Errors error = slot.error();
             // Consumers repeat a fetch immediately, so reporting an outage early would cause a busy loop.
-            if (error != Errors.NONE && error != Errors.KAFKA_STORAGE_ERROR) {
+            if (slot.readReplica != null || (error != Errors.NONE && error != Errors.KAFKA_STORAGE_ERROR)) {
                 return 0;
             }
             hasUnread |= error == Errors.NONE && slot.hasUnread();
@@ -477,7 +500,9 @@ final class PendingFetch {
             reader.onResponse();
             error = ofTopic(error);
         }
-        if (error == Errors.NONE
+        if (slot.readReplica != null) {
+            result.setPreferredReadReplica(slot.readReplica.id());
+        } else if (error == Errors.NONE
                 && slot.records.sizeInBytes() == 0
                 && (reader == null
                         || reader.isLocating()

@@ -39,7 +39,8 @@ final class DescribeClusterHandler implements ApiHandler {
                         .add(new DescribeClusterBroker()
                                 .setBrokerId(node.id())
                                 .setHost(node.host())
-                                .setPort(node.port()));
+                                .setPort(node.port())
+                                .setRack(node.rack()));
             }
         } else {
             Errors error = type == EndpointType.CONTROLLER

@@ -64,7 +64,12 @@ public final class MetadataApis implements AutoCloseable {
         ProcessRegistry registry = components.namespace().registry();
         StreamTransfers transfers = components.owned().transfers();
         this.brokers = new RegisteredBrokers(
-                registry.namespaceId(), transfers.url(), registry.instanceId(), address, transfers::isDraining);
+                registry.namespaceId(),
+                transfers.url(),
+                registry.instanceId(),
+                address,
+                registry.zone(),
+                transfers::isDraining);
         this.proxiesWatch = registry.subscribe(Redirects::isProxy, proxies -> {
             // A new leader would otherwise first offer its streams to their dead owner, and wait for a timeout.
             transfers.refreshProxies();

@@ -77,7 +77,8 @@ final class MetadataHandler implements ApiHandler {
                     .add(new MetadataResponseBroker()
                             .setNodeId(node.id())
                             .setHost(node.host())
-                            .setPort(node.port()));
+                            .setPort(node.port())
+                            .setRack(node.rack()));
         }
         response.topics().addAll(topics);
         return response;
@@ -92,7 +93,7 @@ final class MetadataHandler implements ApiHandler {
                 .setPartitionIndex(partition.index())
                 .setLeaderEpoch(NO_LEADER_EPOCH);
         return brokers.leaderOf(partition)
-                .map(leader -> brokers.replicas(leader, replicationFactor))
+                .map(leader -> brokers.replicas(partition.stream().name(), leader, replicationFactor))
                 .map(replicas -> described
                         .setLeaderId(replicas.get(0))
                         .setReplicaNodes(replicas)

@@ -10,8 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -45,8 +48,16 @@ import org.slf4j.LoggerFactory;
 final class RegisteredBrokers implements Brokers {
     private static final Logger LOG = LoggerFactory.getLogger(RegisteredBrokers.class);
 
-    /** @param node the proxy as a broker, or null if it has no Kafka port */
-    private record Proxy(@Nullable Node node, boolean draining, String instanceId) {}
+    /**
+     * @param node the proxy as a broker, or null if it has no Kafka port
+     * @param suspected whether the failure detector is challenging it, or has recently evicted it
+     */
+    private record Proxy(@Nullable Node node, boolean draining, boolean suspected, String instanceId) {
+        @Nullable
+        String rack() {
+            return node == null ? null : node.rack();
+        }
+    }
 
     private final String clusterId;
     private final String selfUrl;
@@ -59,18 +70,24 @@ final class RegisteredBrokers implements Brokers {
     private volatile Map<String, Proxy> proxies;
 
     RegisteredBrokers(
-            String namespaceId, String selfUrl, String selfInstance, HostPort address, BooleanSupplier selfDraining) {
+            String namespaceId,
+            String selfUrl,
+            String selfInstance,
+            HostPort address,
+            String zone,
+            BooleanSupplier selfDraining) {
         UUID hash = UUID.nameUUIDFromBytes(namespaceId.getBytes(StandardCharsets.UTF_8));
         this.clusterId = new Uuid(hash.getMostSignificantBits(), hash.getLeastSignificantBits()).toString();
         this.selfUrl = selfUrl;
-        this.self = node(address);
-        this.selfProxy = new Proxy(self, false, selfInstance);
+        this.self = node(address, zone);
+        this.selfProxy = new Proxy(self, false, false, selfInstance);
         this.selfDraining = selfDraining;
         this.proxies = Map.of(selfUrl, selfProxy);
     }
 
-    private static Node node(HostPort address) {
-        return new Node(KafkaNodeIds.of(address.toString()), address.host(), address.port());
+    private static Node node(HostPort address, String zone) {
+        return new Node(
+                KafkaNodeIds.of(address.toString()), address.host(), address.port(), zone.isEmpty() ? null : zone);
     }
 
     /** Replaces the registrations of the proxies. */
@@ -82,8 +99,11 @@ final class RegisteredBrokers implements Brokers {
                 .forEach(each -> next.put(
                         each.address(),
                         new Proxy(
-                                each.kafkaAddress().isEmpty() ? null : node(HostPort.parse(each.kafkaAddress())),
+                                each.kafkaAddress().isEmpty()
+                                        ? null
+                                        : node(HostPort.parse(each.kafkaAddress()), each.zone()),
                                 each.draining(),
+                                each.silent() || each.onProbation(),
                                 each.instanceId())));
         // This proxy has no registration for a short time after an eviction or the expiry of its session.
         next.put(selfUrl, selfProxy);
@@ -158,20 +178,58 @@ final class RegisteredBrokers implements Brokers {
     }
 
     /**
-     * Returns the ids of a leader and of the brokers that follow it, at most {@code count} in all. Every broker can serve
-     * and take over every partition. No id is invented or repeated, because clients look each one up.
+     * Returns the ids of a leader and of other brokers, at most {@code count} in all. They cover as many racks as
+     * possible, because consumers only fetch from listed replicas. Every broker can serve and take over every partition.
+     * No id is invented or repeated, because clients look each one up.
      */
-    List<Integer> replicas(Node leader, int count) {
+    List<Integer> replicas(String stream, Node leader, int count) {
         if (count == 1) {
             return List.of(leader.id());
         }
         List<Node> others = new ArrayList<>(all());
         Collections.rotate(others, -others.indexOf(leader));
-        return Stream.concat(Stream.of(leader), others.stream())
+        return Stream.of(List.of(leader), onePerOtherRack(proxies, stream, leader), others)
+                .flatMap(List::stream)
                 .map(Node::id)
                 .distinct()
                 .limit(count)
                 .toList();
+    }
+
+    @Override
+    public Optional<Node> readReplica(Topic.Partition partition, int replicationFactor, String rack) {
+        Map<String, Proxy> current = proxies;
+        if (replicationFactor == 1
+                || rack.equals(self.rack())
+                || current.values().stream().noneMatch(proxy -> rack.equals(proxy.rack()))
+                || !leaderOf(partition).equals(Optional.of(self))) {
+            return Optional.empty();
+        }
+        return onePerOtherRack(current, partition.stream().name(), self).stream()
+                .limit(replicationFactor - 1)
+                .filter(node -> rack.equals(node.rack()))
+                .findFirst();
+    }
+
+    /** Returns a healthy broker of each rack but the leader's. The ranking spreads the streams over a rack's brokers. */
+    private List<Node> onePerOtherRack(Map<String, Proxy> current, String stream, Node leader) {
+        Map<String, Node> candidates = new HashMap<>();
+        current.forEach((url, proxy) -> {
+            Node node = proxy.node();
+            if (node != null
+                    && node.hasRack()
+                    && !node.rack().equals(leader.rack())
+                    && !proxy.suspected()
+                    && !isDraining(url)) {
+                candidates.put(url, node);
+            }
+        });
+        Map<String, Node> byRack = new LinkedHashMap<>();
+        for (String url : ProxyRanking.sorted(stream, candidates.keySet())) {
+            Node node = Objects.requireNonNull(candidates.get(url));
+            byRack.putIfAbsent(node.rack(), node);
+        }
+        return List.copyOf(byRack.values());
     }
 
     /** Returns whether {@code address} is the URL of a draining proxy. */

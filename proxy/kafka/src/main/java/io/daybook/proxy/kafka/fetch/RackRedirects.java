@@ -1,0 +1,57 @@
+package io.daybook.proxy.kafka.fetch;
+
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Limits how often the consumer of one connection is sent to a proxy in its own rack (KIP-392).
+ *
+ * <p>A consumer returns to the leader when its preference expires, and after any failure. If it returns at the same
+ * offset, the other proxy may be down, unreachable or unknown to it, although the failure detector has no suspicion.
+ * The leader then serves the partition itself for a while. The more time the attempt has cost, the longer that lasts.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class RackRedirects {
+    static final long BACKOFF_MIN_NANOS = 5_000_000_000L;
+    static final long BACKOFF_MAX_NANOS = 60_000_000_000L;
+    private static final int BACKOFF_PER_TIME_AWAY = 10;
+
+    /** This exceeds the request timeouts of clients, but not the five minutes after which their preference expires. */
+    static final long FORGET_AFTER_NANOS = 240_000_000_000L;
+
+    // The latest redirect of each partition, oldest first.
+    private final Map<FetchTarget, Redirect> latest = new LinkedHashMap<>();
+
+    /** @param backoffNanos how long after {@code sentNanos} the next redirect is due; 0 until the consumer returns */
+    private record Redirect(long offset, long sentNanos, long backoffNanos) {}
+
+    /** Returns whether a fetch at {@code offset} may be redirected, and if so records that it is. */
+    boolean tryRedirect(FetchTarget target, long offset, long nowNanos) {
+        forgetOld(nowNanos);
+        Redirect last = latest.get(target);
+        if (last != null) {
+            long elapsed = nowNanos - last.sentNanos();
+            if (last.backoffNanos() == 0 && last.offset() == offset) {
+                long serveNanos =
+                        Math.max(BACKOFF_MIN_NANOS, Math.min(BACKOFF_MAX_NANOS, BACKOFF_PER_TIME_AWAY * elapsed));
+                latest.put(target, new Redirect(offset, last.sentNanos(), elapsed + serveNanos));
+                return false;
+            }
+            if (elapsed < last.backoffNanos()) {
+                return false;
+            }
+            latest.remove(target);
+        }
+        latest.put(target, new Redirect(offset, nowNanos, 0));
+        return true;
+    }
+
+    private void forgetOld(long nowNanos) {
+        Iterator<Redirect> oldestFirst = latest.values().iterator();
+        while (oldestFirst.hasNext() && nowNanos - oldestFirst.next().sentNanos() > FORGET_AFTER_NANOS) {
+            oldestFirst.remove();
+        }
+    }
+}
