@@ -25,3 +25,6 @@ proxy:
 client:
   # How ledgers are placed on bookies. Use the bookies' labels to spread replicas over racks or zones.
   #placement: {policy: random}
+
+  # The zone of this proxy, as in the bookies' label "zone". Reads prefer the bookies of this zone.
+  #zone: eu-west-1a

@@ -92,6 +92,7 @@ bookie:
   stopWaitSeconds: 60
   # Labels each bookie with the zone of its node, and spreads the copies of ledgers over the zones. The pods must get the
   # label topology.kubernetes.io/zone from their nodes, which Kubernetes does by default since version 1.35.
+  # Proxies and janitors then prefer to read from the bookies of their own zone.
   zoneAware: false
   # More lines for the bookies' access rules, such as "subject/billing write read recover".
   accessRules: []

@@ -51,6 +51,9 @@
 {{- if and $values.bookie.zoneAware (regexMatch "(^|,) *zone *=" (toString (get ($values.bookie.settings | default dict) "labels"))) }}
 {{- fail "bookie.zoneAware sets the zone of each bookie; remove the zone from bookie.settings.labels" }}
 {{- end }}
+{{- if and $values.bookie.zoneAware (hasKey ($values.client.settings | default dict) "zone") }}
+{{- fail "bookie.zoneAware sets the zone of each proxy and janitor; remove the zone from client.settings" }}
+{{- end }}
 
 {{- /* During a rolling update to another size, the old and the new members could each form a quorum. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "daybook.name" (list . "zookeeper")) }}

@@ -150,6 +150,13 @@ env:
   valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
 {{- end }}
 
+{{/* The variables that set client.zone. A pod without a zone label gets no zone. It takes no argument. */}}
+{{- define "daybook.clientZoneVariables" -}}
+{{ include "daybook.zoneVariable" . }}
+- name: DAYBOOK_CLIENT_ZONE
+  value: $(ZONE)
+{{- end }}
+
 {{/* A shell command that waits until ZooKeeper has a quorum and holds a cluster. It takes no argument. */}}
 {{- define "daybook.awaitCluster" -}}
 until daybook bookie list >/dev/null; do sleep 5; done

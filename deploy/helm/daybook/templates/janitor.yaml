@@ -24,6 +24,9 @@ spec:
         - name: janitor
           args: [cluster, janitor, --config, /etc/daybook/janitor.yaml, --namespace, {{ quote $namespace }}]
           {{- include "daybook.env" $janitor | nindent 10 }}
+            {{- if $.Values.bookie.zoneAware }}
+            {{- include "daybook.clientZoneVariables" $ | nindent 12 }}
+            {{- end }}
           ports:
             - {name: admin, containerPort: 8080}
           {{- include "daybook.probes" $ | nindent 10 }}

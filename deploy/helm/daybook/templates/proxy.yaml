@@ -63,6 +63,9 @@ spec:
               {{- else }}
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
               {{- end }}
+            {{- if .Values.bookie.zoneAware }}
+            {{- include "daybook.clientZoneVariables" . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: http, containerPort: 3180}
             {{- if .Values.proxy.kafka }}

@@ -29,6 +29,7 @@ class ChartValuesTest {
                 PLAINTEXT + ",proxy.settings.kafka.port=9093 | use the value proxy.kafka",
                 PLAINTEXT + ",bookie.settings.id=b1 | for each pod",
                 PLAINTEXT + ",bookie.zoneAware=true,bookie.settings.labels=zone=a | remove the zone",
+                PLAINTEXT + ",bookie.zoneAware=true,client.settings.zone=a | remove the zone",
                 PLAINTEXT + ",externalZooKeeper.tlsSecret=s | applies only if",
                 PLAINTEXT + ",zookeeper.replicas=2 | replicas",
                 PLAINTEXT + ",janitor.replicas=0 | replicas",
@@ -103,6 +104,16 @@ class ChartValuesTest {
         assertThat(files.get("bookie.yaml").asText()).contains("spread: true");
         assertThat(files.get("proxy.yaml").asText()).contains("policy: zone-aware");
         assertThat(files.get("janitor.yaml").asText()).contains("policy: zone-aware");
+    }
+
+    @Test
+    void givesProxiesAndJanitorsTheirZone() throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "bookie.zoneAware=true");
+
+        assertThat(List.of(chart.named("try-proxy", "StatefulSet"), chart.named("try-janitor", "Deployment")))
+                .allSatisfy(workload -> assertThat(workload.at("/spec/template/spec/containers/0/env")
+                                .toString())
+                        .containsSubsequence("\"ZONE\"", "\"DAYBOOK_CLIENT_ZONE\",\"value\":\"$(ZONE)\""));
     }
 
     @Test
