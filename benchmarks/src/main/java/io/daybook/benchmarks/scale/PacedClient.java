@@ -5,6 +5,7 @@ import io.daybook.benchmarks.load.Latencies;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 
@@ -25,7 +26,7 @@ final class PacedClient {
 
     private final long intervalNanos;
     private final Supplier<CompletableFuture<?>> operation;
-    private final Histogram latencies;
+    private final LongFunction<Histogram> latencies;
     private long missed;
 
     /**
@@ -35,6 +36,15 @@ final class PacedClient {
      * @param latencies receives the latency of each operation, and may be shared with other clients
      */
     PacedClient(Duration interval, Histogram latencies, Supplier<CompletableFuture<?>> operation) {
+        this(interval, dueAfterNanos -> latencies, operation);
+    }
+
+    /**
+     * Creates a client that separates the periods of a run.
+     *
+     * @param latencies returns the histogram for an operation that is due the given nanoseconds after the run's start
+     */
+    PacedClient(Duration interval, LongFunction<Histogram> latencies, Supplier<CompletableFuture<?>> operation) {
         this.intervalNanos = interval.toNanos();
         this.operation = operation;
         this.latencies = latencies;
@@ -52,7 +62,7 @@ final class PacedClient {
      */
     CompletableFuture<?> run(Clock clock, Scheduler scheduler, double phase, Duration duration) {
         long now = clock.nanos();
-        Schedule schedule = new Schedule(clock, scheduler, now + duration.toNanos());
+        Schedule schedule = new Schedule(clock, scheduler, now, now + duration.toNanos());
         schedule.next(now + (long) (phase * intervalNanos));
         return schedule.done;
     }
@@ -60,12 +70,14 @@ final class PacedClient {
     private final class Schedule {
         private final Clock clock;
         private final Scheduler scheduler;
+        private final long startNanos;
         private final long endNanos;
         private final CompletableFuture<Boolean> done = new CompletableFuture<>();
 
-        Schedule(Clock clock, Scheduler scheduler, long endNanos) {
+        Schedule(Clock clock, Scheduler scheduler, long startNanos, long endNanos) {
             this.clock = clock;
             this.scheduler = scheduler;
+            this.startNanos = startNanos;
             this.endNanos = endNanos;
         }
 
@@ -76,7 +88,7 @@ final class PacedClient {
             } else if (intervalNanos > 0 && now - endNanos > GRACE_NANOS) {
                 for (long due = dueNanos; due - endNanos < 0; due += intervalNanos) {
                     missed++;
-                    latencies.recordValue(Latencies.clamp(now - due));
+                    latencies.apply(due - startNanos).recordValue(Latencies.clamp(now - due));
                 }
                 done.complete(true);
             } else if (dueNanos - now > 0) {
@@ -94,7 +106,7 @@ final class PacedClient {
                     return;
                 }
                 long now = clock.nanos();
-                latencies.recordValue(Latencies.clamp(now - timedFromNanos));
+                latencies.apply(dueNanos - startNanos).recordValue(Latencies.clamp(now - timedFromNanos));
                 next(intervalNanos == 0 ? now : dueNanos + intervalNanos);
             });
         }

@@ -56,6 +56,22 @@ final class PacedClientTest {
     }
 
     @Test
+    void assignsADelayedOperationToThePeriodInWhichItWasDue() {
+        Histogram first = Latencies.histogram();
+        time.nanos = TimeUnit.HOURS.toNanos(1);
+        PacedClient client = new PacedClient(
+                Duration.ofSeconds(1), due -> due < TimeUnit.SECONDS.toNanos(2) ? first : latencies, () -> {
+                    time.nanos += TimeUnit.SECONDS.toNanos(3);
+                    return CompletableFuture.completedFuture(true);
+                });
+
+        assertThat(client.run(time, time::schedule, 0, Duration.ofSeconds(5))).isCompleted();
+
+        assertThat(first.getTotalCount()).isEqualTo(2);
+        assertThat(latencies.getTotalCount()).isEqualTo(3);
+    }
+
+    @Test
     void failsWithItsOperation() {
         PacedClient client = new PacedClient(
                 Duration.ZERO, latencies, () -> CompletableFuture.failedFuture(new IOException("refused")));
