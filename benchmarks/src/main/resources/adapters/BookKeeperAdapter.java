@@ -4,6 +4,7 @@ import io.daybook.benchmarks.load.RecordSink;
 import io.daybook.benchmarks.peer.PeerTarget;
 import io.daybook.benchmarks.peer.PeerTask;
 import io.daybook.ledger.Replication;
+import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,10 +21,15 @@ public final class BookKeeperAdapter extends PeerTarget {
     private static final byte[] PASSWORD = new byte[0];
     private static final int RANGES_MAX = 4;
     private static final int RANGE_ENTRIES_MAX = 100;
+    // A reader that catches up with batch reads has as much in flight as Daybook's.
+    private static final int BATCHES_MAX = 8;
+    private static final int BATCH_ENTRIES_MAX = 1000;
     private static final int RANGE_BYTES_MAX = 1 << 20;
 
     private final BookKeeper client;
     private final Replication replication;
+    // Null if entries are read one by one.
+    private final Method batchRead;
 
     public BookKeeperAdapter(PeerTask task) throws Exception {
         super(task);
@@ -32,6 +38,26 @@ public final class BookKeeperAdapter extends PeerTarget {
         task.settings().forEach(configuration::setProperty);
         client = new BookKeeper(configuration);
         replication = task.replication();
+        batchRead = task.backlog() != null && configuration.getUseV2WireProtocol() ? findBatchRead() : null;
+    }
+
+    /** Returns the method for batch reads, or null in a release before 4.17. They need wire protocol v2. */
+    private static Method findBatchRead() {
+        try {
+            return LedgerHandle.class.getMethod("batchReadAsync", long.class, int.class, long.class);
+        } catch (NoSuchMethodException olderRelease) {
+            return null;
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private CompletableFuture<LedgerEntries> readRange(LedgerHandle ledger, long first, long last) throws Exception {
+        if (batchRead == null) {
+            return ledger.readAsync(first, last);
+        }
+        // The size limit leaves a margin for the headers, so that a batch has the whole range.
+        return (CompletableFuture<LedgerEntries>)
+                batchRead.invoke(ledger, first, (int) (last - first + 1), 2L * RANGE_BYTES_MAX);
     }
 
     @Override
@@ -59,14 +85,16 @@ public final class BookKeeperAdapter extends PeerTarget {
 
     @Override
     public CompletableFuture<Void> readFrom(String id, long first, int recordBytes, RecordSink sink) {
-        int rangeEntries = Math.max(1, Math.min(RANGE_ENTRIES_MAX, RANGE_BYTES_MAX / recordBytes));
+        int rangesMax = batchRead == null ? RANGES_MAX : BATCHES_MAX;
+        int entriesMax = batchRead == null ? RANGE_ENTRIES_MAX : BATCH_ENTRIES_MAX;
+        int rangeEntries = Math.max(1, Math.min(entriesMax, RANGE_BYTES_MAX / recordBytes));
         return inBackground(() -> {
             try (LedgerHandle ledger = client.openLedgerNoRecovery(Long.parseLong(id), DIGEST, PASSWORD)) {
                 long last = ledger.getLastAddConfirmed();
                 ArrayDeque<CompletableFuture<LedgerEntries>> reads = new ArrayDeque<>();
                 for (long next = first; next <= last || !reads.isEmpty(); ) {
-                    for (; next <= last && reads.size() < RANGES_MAX; next += rangeEntries) {
-                        reads.add(ledger.readAsync(next, Math.min(last, next + rangeEntries - 1)));
+                    for (; next <= last && reads.size() < rangesMax; next += rangeEntries) {
+                        reads.add(readRange(ledger, next, Math.min(last, next + rangeEntries - 1)));
                     }
                     try (LedgerEntries entries = reads.remove().get()) {
                         entries.forEach(entry -> sink.record(entry.getEntryId(), entry.getEntryNioBuffer()));

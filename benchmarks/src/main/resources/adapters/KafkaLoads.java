@@ -2,6 +2,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.benchmarks.compare.Comparison;
 import io.daybook.benchmarks.compare.TopicFigure;
 import io.daybook.benchmarks.load.CompilerWarmup;
+import io.daybook.benchmarks.load.PageCache;
 import io.daybook.benchmarks.load.ProgressMonitor;
 import io.daybook.benchmarks.load.Usage;
 import io.daybook.benchmarks.load.VerificationException;
@@ -108,6 +109,7 @@ public final class KafkaLoads {
 
     private void run(TopicPart part) throws Exception {
         int window = client.plan().window();
+        PageCache cache = new PageCache(task.directory());
         switch (part) {
             case SMALL, LARGE -> {
                 for (TopicFigure.Load load : TopicFigure.Load.values()) {
@@ -123,18 +125,14 @@ public final class KafkaLoads {
                         TopicFigure.JSON_RATE,
                         TopicFigure.JSON_P99);
             case REPLAY -> {
-                LoadSample replay = consume(jsonTopic(JSON_PARTITIONS), REPLAY_RECORDS, TopicFigure.REPLAY_RATE);
-                put(TopicFigure.REPLAY_RATE, replay.rate());
+                LoadSample replay =
+                        replay(null, TopicFigure.REPLAY_RATE, TopicFigure.REPLAY_CPU, TopicFigure.REPLAY_DISK);
                 put(TopicFigure.REPLAY_BYTES, (double) replay.receivedBytes / replay.count);
-                if (replay.usage.get("serverCpuUser") instanceof Double user
-                        && replay.usage.get("serverCpuSys") instanceof Double system) {
-                    put(TopicFigure.REPLAY_CPU, (user + system) * 1e9 / replay.count);
-                }
             }
-            case CATCH_UP -> {
-                LoadSample catchUp = consume(randomTopic(1, 1024), CATCH_UP_RECORDS, TopicFigure.CATCH_UP);
-                put(TopicFigure.CATCH_UP, catchUp.rate() * 1024 / 1e6);
-            }
+            case REPLAY_COLD ->
+                replay(cache, TopicFigure.COLD_REPLAY_RATE, TopicFigure.COLD_REPLAY_CPU, TopicFigure.COLD_REPLAY_DISK);
+            case CATCH_UP -> catchUp(null, TopicFigure.CATCH_UP, TopicFigure.CATCH_UP_DISK);
+            case CATCH_UP_COLD -> catchUp(cache, TopicFigure.COLD_CATCH_UP, TopicFigure.COLD_CATCH_UP_DISK);
             case FOLLOWERS -> follow();
             case LATENCY -> sendSingleRecords();
             case COMMIT -> commit();
@@ -145,10 +143,15 @@ public final class KafkaLoads {
 
     /** Warms up with all variants of a load, measures each, and returns the fastest. */
     private LoadSample measure(TopicFigure figure, Step... variants) throws Exception {
+        return measure(figure, null, variants);
+    }
+
+    /** Measures a load, and evicts {@code evicted} before each step unless it is null. */
+    private LoadSample measure(TopicFigure figure, PageCache evicted, Step[] variants) throws Exception {
         CompilerWarmup.Load<Exception> all = time -> {
             long bytes = 0;
             for (Step variant : variants) {
-                bytes += sample(variant, time.dividedBy(variants.length)).sentBytes;
+                bytes += sample(variant, evicted, time.dividedBy(variants.length)).sentBytes;
             }
             return bytes;
         };
@@ -161,7 +164,7 @@ public final class KafkaLoads {
 
         List<LoadSample> samples = new ArrayList<>();
         for (Step variant : variants) {
-            LoadSample sample = sample(variant, client.plan().duration());
+            LoadSample sample = sample(variant, evicted, client.plan().duration());
             samples.add(sample);
             if (client.steady()) {
                 bursts.rest(sample.sentBytes, sample.startNanos);
@@ -177,14 +180,22 @@ public final class KafkaLoads {
         return best;
     }
 
-    private LoadSample sample(Step step, Duration time) throws Exception {
+    private LoadSample sample(Step step, PageCache evicted, Duration time) throws Exception {
         Usage before = usage();
         LoadSample sample = new LoadSample(time);
         while (sample.continues()) {
+            if (evicted != null) {
+                Usage paused = usage();
+                evicted.evict();
+                before = before.skipping(paused, usage());
+                sample.skippedNanos += SystemClock.INSTANCE.nanos() - paused.nanos();
+            }
             step.run(sample);
         }
-        sample.nanos = System.nanoTime() - sample.startNanos;
-        usage().put(sample.usage, before, sample.count);
+        sample.nanos = sample.elapsedNanos();
+        Usage after = usage();
+        after.put(sample.usage, before, sample.count);
+        sample.diskReadBytes = after.diskReadSince(before);
         return sample;
     }
 
@@ -222,21 +233,42 @@ public final class KafkaLoads {
         }
     }
 
-    /** Writes a backlog, and reads all of it repeatedly. */
-    private LoadSample consume(LoadTopic topic, int records, TopicFigure figure) throws Exception {
+    private LoadSample replay(PageCache evicted, TopicFigure rate, TopicFigure cpu, TopicFigure disk) throws Exception {
+        LoadSample replay = consume(jsonTopic(JSON_PARTITIONS), REPLAY_RECORDS, evicted, rate, disk);
+        put(rate, replay.rate());
+        if (replay.usage.get("serverCpuUser") instanceof Double user
+                && replay.usage.get("serverCpuSys") instanceof Double system) {
+            put(cpu, (user + system) * 1e9 / replay.count);
+        }
+        return replay;
+    }
+
+    private void catchUp(PageCache evicted, TopicFigure rate, TopicFigure disk) throws Exception {
+        LoadSample catchUp = consume(randomTopic(1, 1024), CATCH_UP_RECORDS, evicted, rate, disk);
+        put(rate, catchUp.rate() * 1024 / 1e6);
+    }
+
+    /** Writes a backlog, and reads all of it repeatedly. It evicts {@code evicted} before each pass unless it is null. */
+    private LoadSample consume(LoadTopic topic, int records, PageCache evicted, TopicFigure rate, TopicFigure disk)
+            throws Exception {
         // After each pass, the consumer has a fetch outstanding at the end of the topic.
         try (topic;
                 TopicVerifier reader = new TopicVerifier(topic, Map.of("fetch.max.wait.ms", 10))) {
             try (KafkaProducer<byte[], byte[]> producer = topic.producer(100)) {
                 topic.sendWhile(producer, BACKLOG_WINDOW, new LoadSample(Duration.ZERO), () -> topic.sent < records);
             }
-            return measure(figure, sample -> {
+            Step pass = sample -> {
                 sample.receivedBytes -= LoadTopic.total(reader.consumer.metrics(), "incoming-byte-total");
                 reader.seek(0);
                 reader.readUpTo(records);
                 sample.receivedBytes += LoadTopic.total(reader.consumer.metrics(), "incoming-byte-total");
                 sample.count += records;
-            });
+            };
+            LoadSample passes = measure(rate, evicted, new Step[] {pass});
+            if (passes.diskReadBytes != null) {
+                put(disk, (double) passes.diskReadBytes / passes.receivedBytes);
+            }
+            return passes;
         }
     }
 

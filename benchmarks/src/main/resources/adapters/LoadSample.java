@@ -14,13 +14,21 @@ final class LoadSample {
     long count;
     long sentBytes;
     long receivedBytes;
+    /** The time that was spent preparing steps, which does not count. */
+    long skippedNanos;
+    /** What the servers have read from the disk, or null if that is unknown. */
+    Long diskReadBytes;
 
     LoadSample(Duration planned) {
         this.planned = planned;
     }
 
     boolean continues() {
-        return count == 0 || System.nanoTime() - startNanos < planned.toNanos();
+        return count == 0 || elapsedNanos() < planned.toNanos();
+    }
+
+    long elapsedNanos() {
+        return System.nanoTime() - startNanos - skippedNanos;
     }
 
     double rate() {

@@ -67,6 +67,19 @@ final class BenchCompareProcessTest {
         assertThat(lines.get(3)).contains("{\"name\":\"floor\"", "{\"name\":\"bookkeeper-tuned\"", "\"diskMBs\":");
     }
 
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void verifiesEveryPassOfAReaderThatCatchesUp() throws Exception {
+        List<String> lines = compare("--only", "catch-up", "--volume", "4MiB", "--with", "floor,bookkeeper-tuned");
+
+        assertThat(lines).hasSize(4);
+        for (String line : lines.subList(0, 3)) {
+            assertThat(line).contains("\"case\":\"ledger/catch-up/1024B/w1000/l1\"", "\"diskReadPerByte\":");
+            assertThat(number(line, "verified")).isGreaterThan(number(line, "passes") * number(line, "acknowledged"));
+        }
+        assertThat(lines.get(3)).contains("\"readMBs\":{\"daybook\":", "\"diskReadPerByte\":{\"daybook\":");
+    }
+
     private static long number(String line, String name) {
         Matcher found = Pattern.compile("\"" + name + "\":(\\d+)").matcher(line);
         assertThat(found.find()).as(line).isTrue();

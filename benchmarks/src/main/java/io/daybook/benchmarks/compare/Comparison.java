@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares pairs of benchmark runs, each with one run of Daybook ("ours") and one of a peer ("theirs"). For each
@@ -16,11 +17,13 @@ public final class Comparison {
     public static final String MAX_THROUGHPUT_KEY = "maxEntriesPerS";
 
     private static final double WARM_COMPILER_SHARE_MAX = 0.1;
+    private static final double COLD_DISK_SHARE_MIN = 0.8;
 
     /** The figures to compare, in display order. */
     public enum Figure {
         MAX_THROUGHPUT(MAX_THROUGHPUT_KEY, "most, closed loop", "entries/s", true),
         THROUGHPUT("entriesPerS", "throughput", "entries/s", true),
+        READ_THROUGHPUT("readMBs", "  in bytes", "MB/s", true),
         P50("P50us", "append p50", "µs", false),
         P99("P99us", "append p99", "µs", false),
         TOTAL_CPU("cpuUsPerEntry", "CPU per entry", "µs", false),
@@ -30,7 +33,9 @@ public final class Comparison {
         MEMORY("serverRssMB", "memory of servers", "MB", false),
         CLIENT_MEMORY("clientRssMB", "memory of client", "MB", false),
         DISK("diskWriteBytesPerEntry", "disk written per entry", "B", false),
-        WRITE_AMPLIFICATION("diskBytesPerByte", "disk written per byte stored", "B", false);
+        WRITE_AMPLIFICATION("diskBytesPerByte", "disk written per byte stored", "B", false),
+        /** Shows the state of the caches. It can be zero, so it has no ratio. */
+        DISK_READ("diskReadPerByte", "disk read per byte consumed", "B", false);
 
         private final String key;
         private final String label;
@@ -70,9 +75,15 @@ public final class Comparison {
      * @param theirs the median of the peer's runs
      * @param ratio the median, over all pairs, of the Daybook value divided by the peer's value
      * @param minRatio the smallest ratio of any pair
-     * @param maxRatio the largest ratio of any pair
+     * @param maxRatio the largest ratio of any pair; all three ratios are null for a figure that has none
      */
-    public record Row(Figure figure, double ours, double theirs, double ratio, double minRatio, double maxRatio) {}
+    public record Row(
+            Figure figure,
+            double ours,
+            double theirs,
+            @Nullable Double ratio,
+            @Nullable Double minRatio,
+            @Nullable Double maxRatio) {}
 
     private final List<Map<String, Object>> ours = new ArrayList<>();
     private final List<Map<String, Object>> theirs = new ArrayList<>();
@@ -101,6 +112,15 @@ public final class Comparison {
         }
     }
 
+    /** Prints a warning if a run that should have read from the disk was largely served from memory. */
+    public static void warnIfCached(String system, Map<String, Object> run) {
+        if (run.get(Figure.DISK_READ.key) instanceof Number share && share.doubleValue() < COLD_DISK_SHARE_MIN) {
+            System.err.printf(
+                    "  %s read only %d%% of the backlog from the disk, and the rest from its own caches; use a larger --volume%n",
+                    system, Math.round(share.doubleValue() * 100));
+        }
+    }
+
     /** Returns the number of pairs added so far. */
     public int pairs() {
         return ours.size();
@@ -120,6 +140,9 @@ public final class Comparison {
     private Row row(Figure figure) {
         List<Double> daybookValues = values(ours, figure);
         List<Double> peerValues = values(theirs, figure);
+        if (figure == Figure.DISK_READ) {
+            return new Row(figure, median(daybookValues), median(peerValues), null, null, null);
+        }
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < daybookValues.size(); i++) {
             ratios.add(daybookValues.get(i) / peerValues.get(i));
@@ -135,7 +158,9 @@ public final class Comparison {
     }
 
     private static boolean allHave(List<Map<String, Object>> runs, Figure figure) {
-        return runs.stream().allMatch(run -> run.get(figure.key) instanceof Number number && number.doubleValue() > 0);
+        return runs.stream()
+                .allMatch(run -> run.get(figure.key) instanceof Number number
+                        && (number.doubleValue() > 0 || figure == Figure.DISK_READ));
     }
 
     private static List<Double> values(List<Map<String, Object>> runs, Figure figure) {

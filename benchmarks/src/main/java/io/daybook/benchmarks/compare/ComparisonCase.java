@@ -1,10 +1,12 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.ledger.Replication;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The workload that every system of a comparison runs.
@@ -15,6 +17,7 @@ import java.util.TreeMap;
  * @param windowMax the limit on appends in flight in an open loop
  * @param verifiedBytes how much each system reads back, or {@link Long#MAX_VALUE} for all data
  * @param steady whether each system is warmed up until its compilers are quiet, and deletes old data
+ * @param catchUp the state of the page cache if the systems read a backlog, or null if they append
  */
 public record ComparisonCase(
         String logNoun,
@@ -23,7 +26,8 @@ public record ComparisonCase(
         boolean halfRate,
         int windowMax,
         long verifiedBytes,
-        boolean steady) {
+        boolean steady,
+        CatchUpLoad.@Nullable Cache catchUp) {
     /** Makes Daybook's bookies free space as often as the peers do in a steady state. */
     static final List<String> FREQUENT_GC = List.of("bookie.gc.wait=5s");
 
@@ -35,7 +39,7 @@ public record ComparisonCase(
             boolean halfRate,
             int windowMax,
             long verifiedBytes) {
-        this(logNoun, plan, replication, halfRate, windowMax, verifiedBytes, false);
+        this(logNoun, plan, replication, halfRate, windowMax, verifiedBytes, false, null);
     }
 
     /** Returns the settings of a peer's servers. The entries of {@code overrides} take precedence. */
@@ -54,6 +58,6 @@ public record ComparisonCase(
 
     /** Returns the name in reports, such as {@code ledger/write/1024B/w1000/l1}. */
     String name() {
-        return plan.caseName(logNoun, "write") + (halfRate ? "/half" : "");
+        return plan.caseName(logNoun, catchUp == null ? "write" : catchUp.workload()) + (halfRate ? "/half" : "");
     }
 }

@@ -57,11 +57,21 @@ public record ComparisonReport(
             String command,
             List<PeerSummary> peers) {}
 
-    public record Ratio(double daybook, double bookkeeper, double ratio, double ratioMin, double ratioMax) {}
+    public record Ratio(
+            double daybook,
+            double bookkeeper,
+            @Nullable Double ratio,
+            @Nullable Double ratioMin,
+            @Nullable Double ratioMax) {}
 
     public record PeerSummary(String name, @Nullable String version, Map<String, PeerRatio> ratios) {}
 
-    public record PeerRatio(double daybook, double peer, double ratio, double ratioMin, double ratioMax) {}
+    public record PeerRatio(
+            double daybook,
+            double peer,
+            @Nullable Double ratio,
+            @Nullable Double ratioMin,
+            @Nullable Double ratioMax) {}
 
     /** A row of the text result. {@code from} and {@code to} are the lowest and highest ratio. */
     public record FigureRow(
@@ -118,14 +128,14 @@ public record ComparisonReport(
                 ratio(row.ratio()),
                 ratio(row.minRatio()),
                 ratio(row.maxRatio()),
-                row.figure().higherIsBetter() ? "more" : "less");
+                row.ratio() == null ? "" : row.figure().higherIsBetter() ? "more" : "less");
     }
 
     private static String number(double value) {
         return String.format(Locale.ROOT, value >= 100 ? "%,.0f" : "%.2f", value);
     }
 
-    private static String ratio(double value) {
-        return String.format(Locale.ROOT, "%.2f", value);
+    private static String ratio(@Nullable Double value) {
+        return value == null ? "" : String.format(Locale.ROOT, "%.2f", value);
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LocalCluster;
 import io.daybook.benchmarks.load.ProcessStats;
@@ -40,16 +41,29 @@ public final class ComparisonRunner {
 
     /** Runs the workload on Daybook, and returns the figures by key. */
     public Map<String, Object> runDaybook() throws IOException {
+        return runDaybook(false);
+    }
+
+    /** Runs a workload of streams on Daybook through the gRPC port of one proxy, and returns the figures by key. */
+    public Map<String, Object> runDaybookThroughProxy() throws IOException {
+        Map<String, Object> figures = runDaybook(true);
+        figures.put("peer", ComparisonSeries.DAYBOOK_PROXY);
+        return figures;
+    }
+
+    private Map<String, Object> runDaybook(boolean proxied) throws IOException {
         return workspace.run(directory -> {
             try (LocalCluster cluster =
                     new LocalCluster(directory, setup.mainClass(), setup.servers(), PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::cancelStart);
                 cluster.configureBookies(workload.steady() ? ComparisonCase.FREQUENT_GC : List.of());
                 cluster.start(setup.initializer());
+                String proxy =
+                        proxied ? cluster.startProxy(setup.daybookArguments()).grpc() : null;
                 return measure(
                         cluster,
                         cluster::stopBookies,
-                        (plan, clients) -> runDaybookClient(plan, cluster, clients, directory));
+                        (plan, clients) -> runDaybookClient(plan, cluster, proxy, clients, directory));
             }
         });
     }
@@ -62,7 +76,7 @@ public final class ComparisonRunner {
     public Map<String, Object> runPeer(Peer peer, @Nullable StockRelease release) throws IOException {
         Map<String, Object> figures = workspace.run(directory -> {
             if (release == null) {
-                return runFloor(directory);
+                return runFloor(peer, directory);
             }
             return release.product() == StockRelease.Product.KAFKA
                     ? runOnBrokers(peer, release, directory)
@@ -72,11 +86,15 @@ public final class ComparisonRunner {
         return figures;
     }
 
-    private Map<String, Object> runFloor(Path directory) throws IOException {
+    private Map<String, Object> runFloor(Peer peer, Path directory) throws IOException {
         try (FloorCluster cluster = new FloorCluster()) {
             workspace.onAbort(cluster::close);
+            if (workload.catchUp() != null) {
+                String port = cluster.startForReads(directory, peer == Peer.FLOOR_RELAY);
+                return measurePeer(peer, PeerRun.ofReadFloor(directory), cluster, port, directory);
+            }
             String address = cluster.start(directory, workload.replication().writeQuorum());
-            return measurePeer(Peer.FLOOR, PeerRun.ofFloor(directory), cluster, address);
+            return measurePeer(peer, PeerRun.ofFloor(directory), cluster, address, directory);
         }
     }
 
@@ -85,7 +103,7 @@ public final class ComparisonRunner {
         try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
             workspace.onAbort(cluster::close);
             String address = cluster.start(setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
-            return measurePeer(peer, client, cluster, address);
+            return measurePeer(peer, client, cluster, address, directory);
         }
     }
 
@@ -97,12 +115,13 @@ public final class ComparisonRunner {
             workspace.onAbort(cluster::close);
             metadata.start(setup.initializer());
             cluster.start(metadata.uri(), setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
-            return measurePeer(peer, client, cluster, metadata.uri());
+            return measurePeer(peer, client, cluster, metadata.uri(), directory);
         }
     }
 
-    private Map<String, Object> measurePeer(Peer peer, PeerRun client, Servers cluster, String address)
+    private Map<String, Object> measurePeer(Peer peer, PeerRun client, Servers cluster, String address, Path directory)
             throws IOException {
+        CatchUpLoad.Cache cache = workload.catchUp();
         return measure(
                 cluster,
                 cluster::close,
@@ -113,10 +132,11 @@ public final class ComparisonRunner {
                                 workload.logNoun(),
                                 plan,
                                 workload.replication(),
-                                // The floor cannot read.
+                                // The floor of appends cannot read.
                                 peer == Peer.FLOOR ? 0 : workload.verifiedBytes(),
                                 peer.clientSettings(plan, setup.clientSettings()),
-                                workload.steady()),
+                                workload.steady(),
+                                cache == null ? null : new PeerTask.Backlog(cache, directory)),
                         clients));
     }
 
@@ -144,6 +164,9 @@ public final class ComparisonRunner {
         if (atStart != null && ProcessStats.of(cluster.pids()) == null) {
             throw new IOException("a server exited during the run");
         }
+        if (workload.catchUp() != null) {
+            return figures;
+        }
         // Linux adds the I/O counters of a child that has exited to those of its parent. The difference therefore
         // covers the servers' whole life, including the write caches that they flush when they stop.
         ProcessStats beforeStop = ProcessStats.ofCurrentProcess();
@@ -166,11 +189,21 @@ public final class ComparisonRunner {
         throw new IOException("the client's result has no figure " + key);
     }
 
-    private Map<String, Object> runDaybookClient(LoadPlan plan, LocalCluster cluster, Children clients, Path directory)
+    private Map<String, Object> runDaybookClient(
+            LoadPlan plan, LocalCluster cluster, @Nullable String proxy, Children clients, Path directory)
             throws IOException {
-        List<String> arguments = new ArrayList<>(
-                List.of("bench", "write", "-o", "json", "--keep", "--metadata", cluster.uri(), "--server-pids"));
-        arguments.add(cluster.pids().stream().map(String::valueOf).collect(Collectors.joining(",")));
+        List<String> arguments = new ArrayList<>(List.of("bench", workload.catchUp() == null ? "write" : "read"));
+        arguments.addAll(List.of("-o", "json", "--keep", "--metadata", cluster.uri(), "--server-pids"));
+        arguments.add(cluster.pidsWithProxies().stream().map(String::valueOf).collect(Collectors.joining(",")));
+        if (proxy != null) {
+            arguments.addAll(List.of("--proxy", proxy, "--proxy-only"));
+        }
+        if (workload.catchUp() != null) {
+            arguments.addAll(List.of("--volume", plan.volume() + "B"));
+        }
+        if (workload.catchUp() == CatchUpLoad.Cache.COLD) {
+            arguments.addAll(List.of("--evict", directory.toString()));
+        }
         arguments.addAll(List.of("--target", workload.logNoun()));
         arguments.addAll(List.of("--size", plan.size() + "B", "--ledgers", Integer.toString(plan.logs())));
         arguments.addAll(

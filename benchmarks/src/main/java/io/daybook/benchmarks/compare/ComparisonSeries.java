@@ -19,6 +19,9 @@ public final class ComparisonSeries {
     /** The name of the system that the others are compared with. */
     public static final String DAYBOOK = "daybook";
 
+    /** The name of Daybook with a proxy between the bookies and the client. */
+    public static final String DAYBOOK_PROXY = "daybook-proxy";
+
     /** The key under which a run says why its figures are unreliable. Such a run is not saved. */
     static final String UNRELIABLE = "unreliable";
 

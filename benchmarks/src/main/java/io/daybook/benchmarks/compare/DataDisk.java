@@ -48,6 +48,11 @@ public final class DataDisk {
         }
     }
 
+    /** Returns the free space that a backlog of {@code volume} bytes needs, including the reserve. */
+    public static long backlogSpaceNeeded(long volume, int replicas) {
+        return Math.round(RESERVE_BYTES + (double) volume * replicas * WRITES_PER_REPLICA);
+    }
+
     /** Returns the free space that a run in a steady state needs, including the reserve. */
     public static long steadySpaceNeeded(int logs, int replicas) {
         // Two generations of logs, and one whose space is not free yet.

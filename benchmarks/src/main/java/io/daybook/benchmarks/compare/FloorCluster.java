@@ -3,6 +3,7 @@ package io.daybook.benchmarks.compare;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
+import io.daybook.benchmarks.floor.FloorReadServer;
 import io.daybook.benchmarks.floor.FloorServer;
 import io.daybook.benchmarks.load.Servers;
 import java.io.IOException;
@@ -34,13 +35,29 @@ public final class FloorCluster implements Servers {
         }
         StringJoiner ports = new StringJoiner(",");
         for (Child server : servers.all()) {
-            String port = server.output().readLine();
-            if (port == null) {
-                throw new IOException("%s did not start: %s".formatted(server.name(), server.errorLine()));
-            }
-            ports.add(port);
+            ports.add(port(server));
         }
         return ports.toString();
+    }
+
+    /** Starts the origin of the read floor and optionally a relay, and returns the port that the client reads from. */
+    String startForReads(Path directory, boolean relay) throws IOException {
+        String origin = startReadServer("origin", directory.toString(), directory);
+        return relay ? startReadServer("relay", origin, directory) : origin;
+    }
+
+    private String startReadServer(String role, String source, Path directory) throws IOException {
+        JavaCommand command = JavaCommand.withCurrentClassPath(
+                PeerJvmOptions.SERVER_MEMORY, FloorReadServer.class.getName(), List.of(role, source));
+        return port(servers.start("floor " + role, command, directory.resolve("floor-" + role + ".log")));
+    }
+
+    private static String port(Child server) throws IOException {
+        String port = server.output().readLine();
+        if (port == null) {
+            throw new IOException("%s did not start: %s".formatted(server.name(), server.errorLine()));
+        }
+        return port;
     }
 
     @Override

@@ -21,7 +21,9 @@ public enum Peer {
     KAFKA_FSYNC(Product.KAFKA),
     FLOOR(null),
     /** Kafka with a producer that waits for larger batches. */
-    KAFKA_TUNED(Product.KAFKA);
+    KAFKA_TUNED(Product.KAFKA),
+    /** The read floor with a relay between the server and the client. It is compared with reads through a proxy. */
+    FLOOR_RELAY(null);
 
     private static final int DISTRIBUTEDLOG_RECORD_BYTES_MAX = 1_040_384;
     private static final int KAFKA_BATCH_BYTES = 1 << 20;
@@ -93,6 +95,26 @@ public enum Peer {
         }
     }
 
+    /**
+     * Checks that this peer has the kind of load.
+     *
+     * @param streams whether the workload uses streams rather than ledgers
+     * @param catchUp whether the workload reads a backlog rather than appends
+     * @throws IllegalArgumentException if it does not
+     */
+    public void checkLoad(boolean streams, boolean catchUp) {
+        if (this == FLOOR_RELAY && !(streams && catchUp)) {
+            throw new IllegalArgumentException(
+                    "%s is compared with reading a stream through a proxy; add --target stream, and --only catch-up or catch-up-cold"
+                            .formatted(this));
+        }
+        if (product == Product.KAFKA && catchUp) {
+            throw new IllegalArgumentException(
+                    "%s catches up only with Kafka's client; use only kafka or kafka-fsync as peers, and omit --target"
+                            .formatted(this));
+        }
+    }
+
     /** Returns the settings of the servers. The entries of {@code overrides} take precedence. */
     public Map<String, String> serverSettings(Map<String, String> overrides) {
         Map<String, String> settings = new TreeMap<>();
@@ -139,7 +161,7 @@ public enum Peer {
         settings.put("bkc.throttle", "0");
         settings.put("bkcWriteTimeoutSeconds", TIMEOUT_SECONDS);
         settings.put("bkcReadTimeoutSeconds", TIMEOUT_SECONDS);
-        // Only the verification reads.
+        // These count entries, each of which is a batch of records.
         settings.put("readAheadMaxRecords", "100");
         settings.put("readAheadBatchSize", "10");
         if (this == DISTRIBUTEDLOG) {

@@ -6,6 +6,7 @@ import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.floor.FloorAdapter;
+import io.daybook.benchmarks.floor.FloorReadAdapter;
 import io.daybook.benchmarks.load.VerificationException;
 import io.daybook.benchmarks.peer.PeerClient;
 import io.daybook.benchmarks.peer.PeerResult;
@@ -27,7 +28,7 @@ import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.HdrHistogram.Histogram;
 
-/** Runs the write workload with a peer's client, each time in a new {@link PeerClient} process. Not thread-safe. */
+/** Runs a workload with a peer's client, each time in a new {@link PeerClient} process. Not thread-safe. */
 public final class PeerRun {
     /**
      * One class of each jar that the load generator needs. Daybook's other libraries stay off the client's class path,
@@ -53,6 +54,11 @@ public final class PeerRun {
      */
     public static PeerRun ofFloor(Path directory) {
         return new PeerRun(directory, System.getProperty("java.class.path"), FloorAdapter.class.getName());
+    }
+
+    /** Prepares the client of the read floor, whose files are in the existing {@code directory}. */
+    static PeerRun ofReadFloor(Path directory) {
+        return new PeerRun(directory, System.getProperty("java.class.path"), FloorReadAdapter.class.getName());
     }
 
     /**

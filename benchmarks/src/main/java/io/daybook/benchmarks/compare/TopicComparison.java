@@ -41,7 +41,7 @@ public final class TopicComparison {
 
     /** Runs all systems in turns, and returns the results. */
     public TopicReport run(List<Peer> peers, int reps) throws IOException {
-        return run(peers, List.of(TopicPart.values()), new ComparisonSeries(reps, null, null));
+        return run(peers, TopicPart.defaults(), new ComparisonSeries(reps, null, null));
     }
 
     /** Runs some of the loads in the rounds of {@code series}, and returns the results. */
@@ -50,7 +50,7 @@ public final class TopicComparison {
         systems.put(
                 ComparisonSeries.DAYBOOK,
                 rep -> onDaybook((cluster, proxy, directory) ->
-                        runLoads(task(1, parts, proxy.kafka(), cluster.pidsWithProxies()), directory)));
+                        runLoads(task(1, parts, proxy.kafka(), cluster.pidsWithProxies(), directory), directory)));
         peers.forEach(peer -> systems.put(peer.toString(), rep -> onKafka(peer, parts)));
         List<TopicFigure.Load> grpcLoads = Stream.of(TopicFigure.Load.values())
                 .filter(load -> parts.contains(load.part()))
@@ -121,12 +121,12 @@ public final class TopicComparison {
             try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
                 workspace.onAbort(cluster::close);
                 String address = cluster.start(setup.servers(), workload.serverSettings(peer, setup.serverSettings()));
-                return runLoads(task(setup.servers(), parts, address, cluster.pids()), directory);
+                return runLoads(task(setup.servers(), parts, address, cluster.pids(), directory), directory);
             }
         });
     }
 
-    private TopicTask task(int brokers, List<TopicPart> parts, String address, List<Long> pids) {
+    private TopicTask task(int brokers, List<TopicPart> parts, String address, List<Long> pids, Path directory) {
         Map<String, String> settings = Peer.KAFKA.clientSettings(plan, Map.of());
         // The client chooses these for each load.
         settings.remove("batch.size");
@@ -135,6 +135,7 @@ public final class TopicComparison {
         return new TopicTask(
                 brokers,
                 parts,
+                directory,
                 new PeerTask(
                         address,
                         pids,

@@ -17,6 +17,9 @@ public enum TopicFigure {
     DELIVERY_P50("from send to poll: p50"),
     DELIVERY_P99("from send to poll: p99"),
     CATCH_UP("catching up", "MB/s", 1),
+    CATCH_UP_DISK("catching up: disk read per byte consumed", "B"),
+    COLD_CATCH_UP("catching up, cold", "MB/s", 1.2),
+    COLD_CATCH_UP_DISK("catching up, cold: disk read per byte consumed", "B"),
     COMMIT_P50("commitSync: p50"),
     COMMIT_RATE("commits, 64 in flight", "commits/s", 1),
     JSON_RATE("JSON with LZ4, 16 partitions", "records/s", 1.8),
@@ -24,6 +27,10 @@ public enum TopicFigure {
     REPLAY_RATE("replay of JSON", "records/s", 1),
     REPLAY_CPU("replay of JSON: server CPU per record", "ns", 2),
     REPLAY_BYTES("replay of JSON: bytes sent per record", "B", 1.1),
+    REPLAY_DISK("replay of JSON: disk read per byte consumed", "B"),
+    COLD_REPLAY_RATE("replay of JSON, cold", "records/s", 1),
+    COLD_REPLAY_CPU("replay of JSON, cold: server CPU per record", "ns", 2),
+    COLD_REPLAY_DISK("replay of JSON, cold: disk read per byte consumed", "B"),
     FOLLOWERS_RATE("100 followers", "deliveries/s", 1),
     FOLLOWERS_P99("100 followers: p99");
 
@@ -78,6 +85,11 @@ public enum TopicFigure {
         this(label, LATENCY_UNIT, 1);
     }
 
+    /** Creates a figure that shows the conditions of a measurement. It can be zero, and has no ratio and no target. */
+    TopicFigure(String label, String unit) {
+        this(label, unit, Double.NaN);
+    }
+
     TopicFigure(String label, String unit, double target) {
         this.label = label;
         this.unit = unit;
@@ -90,6 +102,10 @@ public enum TopicFigure {
 
     public String unit() {
         return unit;
+    }
+
+    public boolean hasTarget() {
+        return !Double.isNaN(target);
     }
 
     /** Returns the ratio to Kafka's figure that Daybook aims at. */

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The results of a {@link TopicComparison}: each figure of Daybook's Kafka port, as a ratio and against its target. */
 public final class TopicReport {
@@ -22,18 +23,21 @@ public final class TopicReport {
         }
     }
 
-    /** The medians of all runs. {@code from} and {@code to} are the lowest and highest ratio. */
+    /**
+     * The medians of all runs. {@code from} and {@code to} are the lowest and highest ratio. A figure without a target
+     * has no ratios.
+     */
     public record Row(
             String against,
             String figure,
             String unit,
             Number daybook,
             Number other,
-            double ratio,
-            double from,
-            double to,
-            String target,
-            boolean met) {}
+            @Nullable Double ratio,
+            @Nullable Double from,
+            @Nullable Double to,
+            @Nullable String target,
+            @Nullable Boolean met) {}
 
     private final Map<String, Map<TopicFigure, List<Pair>>> pairs = new LinkedHashMap<>();
 
@@ -51,6 +55,11 @@ public final class TopicReport {
     }
 
     private static Row row(String against, TopicFigure figure, List<Pair> runs) {
+        Number ours = measured(median(sorted(runs, Pair::ours)));
+        Number theirs = measured(median(sorted(runs, Pair::theirs)));
+        if (!figure.hasTarget()) {
+            return new Row(against, figure.label(), figure.unit(), ours, theirs, null, null, null, null, null);
+        }
         double target = against.equals(GRPC) ? GRPC_TARGET : figure.target();
         boolean atLeast = figure.higherIsBetter() && !against.equals(GRPC);
         double[] ratios = sorted(runs, Pair::ratio);
@@ -59,8 +68,8 @@ public final class TopicReport {
                 against,
                 figure.label(),
                 figure.unit(),
-                measured(median(sorted(runs, Pair::ours))),
-                measured(median(sorted(runs, Pair::theirs))),
+                ours,
+                theirs,
                 round(ratio),
                 round(ratios[0]),
                 round(ratios[ratios.length - 1]),

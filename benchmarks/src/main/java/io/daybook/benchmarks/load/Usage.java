@@ -29,6 +29,23 @@ public record Usage(
     }
 
     /**
+     * Returns this snapshot advanced by the usage between {@code from} and {@code to}, so that differences from the
+     * result exclude that interval.
+     */
+    public Usage skipping(Usage from, Usage to) {
+        return new Usage(
+                nanos + to.nanos - from.nanos,
+                sum(server, between(from.server, to.server)),
+                sum(client, between(from.client, to.client)));
+    }
+
+    /** Returns the bytes that the servers have read from the disk since {@code earlier}, or null if that is unknown. */
+    public @Nullable Long diskReadSince(Usage earlier) {
+        ProcessStats servers = between(earlier.server, server);
+        return servers == null ? null : servers.diskRead();
+    }
+
+    /**
      * Adds the usage since {@code earlier} to {@code row}, both in total and per record. Unknown values are omitted.
      */
     public void put(Map<String, Object> row, Usage earlier, long records) {
@@ -77,6 +94,10 @@ public record Usage(
 
     private static @Nullable ProcessStats between(@Nullable ProcessStats earlier, @Nullable ProcessStats later) {
         return earlier == null || later == null ? null : later.since(earlier);
+    }
+
+    private static @Nullable ProcessStats sum(@Nullable ProcessStats first, @Nullable ProcessStats second) {
+        return first == null || second == null ? null : first.plus(second);
     }
 
     private static double micros(double seconds, long records) {

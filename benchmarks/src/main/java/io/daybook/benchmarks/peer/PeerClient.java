@@ -1,8 +1,10 @@
 package io.daybook.benchmarks.peer;
 
 import io.daybook.base.time.SystemClock;
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.LoadResult;
 import io.daybook.benchmarks.load.LoadRun;
+import io.daybook.benchmarks.load.PageCache;
 import io.daybook.benchmarks.load.ProgressMonitor;
 import io.daybook.benchmarks.load.Servers;
 import io.daybook.benchmarks.load.SteadyWriteLoad;
@@ -13,7 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The main class of a peer's client process. It runs {@link WriteLoad} once, and writes a {@link PeerResult}. */
+/** The main class of a peer's client process. It runs one workload, and writes a {@link PeerResult}. */
 public final class PeerClient {
     private static final long SEED = 1;
 
@@ -49,9 +51,17 @@ public final class PeerClient {
                 .newInstance(task);
         LoadRun run = new LoadRun(
                 target, Servers.of(task.serverPids()), task.plan(), ProgressMonitor.NONE, SystemClock.INSTANCE, SEED);
-        Workload workload =
-                task.steady() ? new SteadyWriteLoad(task.verifiedBytes()) : new WriteLoad(task.verifiedBytes());
-        LoadResult result = workload.run(run);
+        LoadResult result = workload(task).run(run);
         Files.write(resultFile, new PeerResult(result.figures(), result.problem()).lines());
+    }
+
+    private static Workload workload(PeerTask task) {
+        PeerTask.Backlog backlog = task.backlog();
+        if (backlog == null) {
+            return task.steady() ? new SteadyWriteLoad(task.verifiedBytes()) : new WriteLoad(task.verifiedBytes());
+        }
+        return new CatchUpLoad(
+                backlog.cache() == CatchUpLoad.Cache.COLD ? new PageCache(backlog.directory())::evict : null,
+                task.steady());
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of the adapters for other systems. They run only the write workload, on a temporary cluster, so they
+ * The base class of the adapters for other systems. They only write and catch up, on a temporary cluster, so they
  * do not tail or recover logs. A subclass has a public constructor that takes the {@link PeerTask}.
  */
 public abstract class PeerTarget implements LoadTarget {
@@ -76,7 +76,7 @@ public abstract class PeerTarget implements LoadTarget {
 
     private static UnsupportedOperationException notInWriteWorkload(String operation) {
         return new UnsupportedOperationException(
-                "cannot %s a log of a peer: peers run only the write workload".formatted(operation));
+                "cannot %s a log of a peer: peers only write and catch up".formatted(operation));
     }
 
     /** A log of a peer. */

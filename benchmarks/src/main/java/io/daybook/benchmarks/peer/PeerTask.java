@@ -1,7 +1,9 @@
 package io.daybook.benchmarks.peer;
 
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.ledger.Replication;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a {@link PeerClient}, which receives it as command-line arguments.
@@ -20,6 +23,7 @@ import java.util.stream.Collectors;
  * @param verifiedBytes how much to read back afterwards, or 0 to read nothing
  * @param settings the configuration properties of the peer's client
  * @param steady whether to measure in a steady state
+ * @param backlog what the client catches up on, or null to measure appends
  */
 public record PeerTask(
         String address,
@@ -29,11 +33,32 @@ public record PeerTask(
         Replication replication,
         long verifiedBytes,
         Map<String, String> settings,
-        boolean steady) {
+        boolean steady,
+        @Nullable Backlog backlog) {
+
+    /**
+     * The backlog of a {@link CatchUpLoad}.
+     *
+     * @param directory the directory with the files of all servers
+     */
+    public record Backlog(CatchUpLoad.Cache cache, Path directory) {}
 
     public PeerTask {
         serverPids = List.copyOf(serverPids);
         settings = Map.copyOf(settings);
+    }
+
+    /** Creates a task that measures appends. */
+    public PeerTask(
+            String address,
+            List<Long> serverPids,
+            String logNoun,
+            LoadPlan plan,
+            Replication replication,
+            long verifiedBytes,
+            Map<String, String> settings,
+            boolean steady) {
+        this(address, serverPids, logNoun, plan, replication, verifiedBytes, settings, steady, null);
     }
 
     /** Creates a task with a warm-up of fixed length. */
@@ -56,6 +81,10 @@ public record PeerTask(
         values.add(logNoun);
         values.addAll(List.of(plan.size(), plan.window(), plan.rate(), plan.logs(), plan.volume()));
         values.addAll(List.of(plan.warmup(), plan.duration(), replication, verifiedBytes, steady));
+        values.add(backlog != null);
+        if (backlog != null) {
+            values.addAll(List.of(backlog.cache(), backlog.directory()));
+        }
         settings.forEach((key, value) -> values.addAll(List.of(key, value)));
         return values.stream().map(Object::toString).toList();
     }
@@ -77,10 +106,13 @@ public record PeerTask(
         Replication replication = Replication.parse(values.next());
         long verifiedBytes = Long.parseLong(values.next());
         boolean steady = Boolean.parseBoolean(values.next());
+        Backlog backlog = Boolean.parseBoolean(values.next())
+                ? new Backlog(CatchUpLoad.Cache.valueOf(values.next()), Path.of(values.next()))
+                : null;
         Map<String, String> settings = new TreeMap<>();
         while (values.hasNext()) {
             settings.put(values.next(), values.next());
         }
-        return new PeerTask(address, pids, logNoun, plan, replication, verifiedBytes, settings, steady);
+        return new PeerTask(address, pids, logNoun, plan, replication, verifiedBytes, settings, steady, backlog);
     }
 }

@@ -16,7 +16,7 @@ final class ComparisonTest {
         comparison.add(Map.of("entriesPerS", 300L), Map.of("entriesPerS", 50L));
         comparison.add(Map.of("entriesPerS", 500L), Map.of("entriesPerS", 100L));
 
-        assertThat(comparison.rows()).containsExactly(new Row(Figure.THROUGHPUT, 400, 100, 5, 4, 6));
+        assertThat(comparison.rows()).containsExactly(new Row(Figure.THROUGHPUT, 400, 100, 5.0, 4.0, 6.0));
     }
 
     @Test
@@ -24,7 +24,7 @@ final class ComparisonTest {
         comparison.add(Map.of("P50us", 1.0), Map.of("P50us", 2.0));
         comparison.add(Map.of("P50us", 3.0), Map.of("P50us", 2.0));
 
-        assertThat(comparison.rows()).containsExactly(new Row(Figure.P50, 2, 2, 1, 0.5, 1.5));
+        assertThat(comparison.rows()).containsExactly(new Row(Figure.P50, 2, 2, 1.0, 0.5, 1.5));
     }
 
     @Test
@@ -33,6 +33,13 @@ final class ComparisonTest {
         comparison.add(Map.of("P50us", 1.0, "P99us", 4.0), Map.of("P50us", 2.0));
 
         assertThat(comparison.rows()).extracting(Row::figure).containsExactly(Figure.P50);
+    }
+
+    @Test
+    void showsTheDiskReadsWithoutARatioEvenIfTheyAreZero() {
+        comparison.add(Map.of("diskReadPerByte", 0.9), Map.of("diskReadPerByte", 0.0));
+
+        assertThat(comparison.rows()).containsExactly(new Row(Figure.DISK_READ, 0.9, 0, null, null, null));
     }
 
     @Test

@@ -30,6 +30,16 @@ final class TopicReportTest {
         assertThat(report.rows()).extracting(TopicReport.Row::met).containsExactly(false, true, true, true);
     }
 
+    @Test
+    void showsTheDiskReadsWithoutARatioOrATarget() {
+        add("kafka", TopicFigure.CATCH_UP_DISK, 0.9, 0);
+
+        assertThat(report.rows())
+                .extracting(
+                        TopicReport.Row::daybook, TopicReport.Row::other, TopicReport.Row::ratio, TopicReport.Row::met)
+                .containsExactly(tuple(0.9, 0.0, null, null));
+    }
+
     private void add(String against, TopicFigure figure, double ours, double theirs) {
         report.add(against, Map.of(figure, ours), Map.of(figure, theirs));
     }

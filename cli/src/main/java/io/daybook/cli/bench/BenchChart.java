@@ -10,6 +10,7 @@ import io.daybook.benchmarks.compare.ComparisonChart;
 import io.daybook.benchmarks.compare.ComparisonChart.Bars;
 import io.daybook.benchmarks.compare.ComparisonChart.Group;
 import io.daybook.benchmarks.compare.Peer;
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
@@ -91,6 +92,11 @@ final class BenchChart implements Callable<Integer> {
                 new ObjectMapper().readerFor(JsonNode.class).readValues(Files.readAllBytes(file))) {
             for (JsonNode result : values.readAll()) {
                 if (result.path("peers").has(0)) {
+                    if (result.path("case").asText().contains("/" + CatchUpLoad.Cache.WARM.workload())) {
+                        throw new CommandFailure(
+                                ExitCode.USAGE,
+                                "%s has a comparison of reads, but the chart shows only appends".formatted(file));
+                    }
                     groups.add(group(result));
                 }
             }

@@ -1,8 +1,10 @@
 package io.daybook.cli.bench;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.MixedLoad;
+import io.daybook.benchmarks.load.PageCache;
 import io.daybook.benchmarks.load.ReadLoad;
 import io.daybook.benchmarks.load.RecoveryLoad;
 import io.daybook.benchmarks.load.SteadyWriteLoad;
@@ -10,6 +12,7 @@ import io.daybook.benchmarks.load.TailLoad;
 import io.daybook.benchmarks.load.Workload;
 import io.daybook.benchmarks.load.WriteLoad;
 import io.daybook.cli.support.CommandGroup;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -132,14 +135,30 @@ public final class BenchCommand extends CommandGroup {
                 description = "how long to read other ledgers before the measurement (default: ${DEFAULT-VALUE})")
         private Duration warmup = Duration.ofSeconds(5);
 
+        // 'bench compare' starts its client with the next three options. They select whole passes without a restart.
+        @Option(names = "--duration", hidden = true)
+        private @Nullable Duration duration;
+
+        @Option(names = "--steady", hidden = true)
+        private boolean steady;
+
+        @Option(names = "--evict", hidden = true)
+        private @Nullable Path evicted;
+
         @Override
         LoadPlan plan() {
-            return plan(window, null, volume.bytes(), warmup, Duration.ofSeconds(1));
+            if (duration == null && (steady || evicted != null)) {
+                throw new IllegalArgumentException(
+                        "--steady and --evict apply only to repeated passes; add --duration");
+            }
+            return plan(window, null, volume.bytes(), warmup, duration == null ? Duration.ofSeconds(1) : duration);
         }
 
         @Override
         Workload workload() {
-            return new ReadLoad();
+            return duration == null
+                    ? new ReadLoad()
+                    : new CatchUpLoad(evicted == null ? null : new PageCache(evicted)::evict, steady);
         }
     }
 

@@ -19,8 +19,10 @@ import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.compare.StockRelease.Product;
 import io.daybook.benchmarks.compare.TopicComparison;
 import io.daybook.benchmarks.compare.TopicReport;
+import io.daybook.benchmarks.load.CatchUpLoad;
 import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LoadPlan;
+import io.daybook.benchmarks.load.PageCache;
 import io.daybook.benchmarks.load.VerificationException;
 import io.daybook.benchmarks.peer.TopicPart;
 import io.daybook.cli.config.ClientOptions;
@@ -57,6 +59,7 @@ import picocli.CommandLine.Spec;
         name = "compare",
         description = {
             "Compares appends on Daybook with BookKeeper, DistributedLog, Kafka or the floor, a minimal replicated append. It runs the same workload alternately on a temporary cluster of each system, and prints the ratios.",
+            "With --only catch-up or catch-up-cold, it compares a reader of a backlog instead, with a warm page cache or from the disk.",
             "With only Kafka as the peer and no --target, Kafka's Java client runs a fixed set of loads on both systems: producing, consuming and committing.",
             "All servers and clients are separate processes with the same memory limits. The releases of the peers are downloaded on first use."
         },
@@ -65,10 +68,13 @@ import picocli.CommandLine.Spec;
             "Examples: daybook bench compare --with bookkeeper-tuned,floor --steady --resume ledger.jsonl",
             "          daybook bench compare --target stream --with kafka,kafka-fsync",
             "          daybook bench compare --with kafka",
+            "          daybook bench compare --only catch-up --target stream --with floor,floor-relay",
             "          daybook bench compare --rate half"
         })
 final class BenchCompare implements Callable<Integer> {
     private static final int DEFAULT_WINDOW = 1000;
+    // Twice the read cache of a stock bookie, so that a pass cannot be served from the servers' own memory.
+    private static final DataSize DEFAULT_VOLUME = DataSize.gibibytes(1);
 
     @Mixin
     private final OutputOptions output = new OutputOptions();
@@ -116,8 +122,15 @@ final class BenchCompare implements Callable<Integer> {
             names = "--only",
             paramLabel = "LOAD,…",
             split = ",",
-            description = "with Kafka's client, run only these loads: ${COMPLETION-CANDIDATES}")
+            description =
+                    "with Kafka's client, run only these loads: ${COMPLETION-CANDIDATES} (default: all but the cold ones); with other peers, run catch-up or catch-up-cold instead of appends")
     private List<TopicPart> only = List.of();
+
+    @Option(
+            names = "--volume",
+            paramLabel = "SIZE",
+            description = "size of the backlog for catching up, except with Kafka's client (default: 1GiB)")
+    private @Nullable DataSize volume;
 
     /** The append rate, which applies to all systems. */
     static final class Pace {
@@ -142,7 +155,7 @@ final class BenchCompare implements Callable<Integer> {
         try {
             return peerOptions.selectsOnlyKafka() && !given.hasMatchedOption("--target")
                     ? compareTopics(given)
-                    : compareAppends();
+                    : compareLogs(given);
         } catch (ComparisonAborted aborted) {
             throw failure(aborted);
         } catch (VerificationException mismatch) {
@@ -160,15 +173,48 @@ final class BenchCompare implements Callable<Integer> {
         };
     }
 
-    private int compareAppends() throws IOException {
-        if (!only.isEmpty()) {
+    /** Returns the state of the page cache if the options select catching up, or null if they select appends. */
+    private CatchUpLoad.@Nullable Cache catchUp(ParseResult given) {
+        if (only.isEmpty()) {
+            reject(given, List.of("--volume"), "appends; omit it, or add --only catch-up");
+            return null;
+        }
+        if (!only.equals(List.of(TopicPart.CATCH_UP)) && !only.equals(List.of(TopicPart.CATCH_UP_COLD))) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--only selects loads of Kafka's client; use it with only kafka or kafka-fsync as peers, and without --target");
+                    "with these peers, --only takes either catch-up or catch-up-cold; for the loads of Kafka's client, use only kafka or kafka-fsync as peers, and omit --target");
         }
-        ComparisonCase workload = workload();
+        reject(
+                given,
+                List.of("--streams", "--rate", "--verify-last"),
+                "catching up, in which one reader verifies all of one log at full speed; omit it");
+        return only.get(0).isCold() ? CatchUpLoad.Cache.COLD : CatchUpLoad.Cache.WARM;
+    }
+
+    private static void reject(ParseResult given, List<String> options, String loadAndAdvice) {
+        for (String option : options) {
+            if (given.hasMatchedOption(option)) {
+                throw new CommandFailure(ExitCode.USAGE, "%s does not apply to %s".formatted(option, loadAndAdvice));
+            }
+        }
+    }
+
+    /** Fails the command if a cold load is selected, but files cannot be evicted from the page cache. */
+    private void checkEviction() {
+        try {
+            if (only.stream().anyMatch(TopicPart::isCold)) {
+                new PageCache(dataDirectory()).check();
+            }
+        } catch (IOException unavailable) {
+            throw new CommandFailure(ExitCode.USAGE, String.valueOf(unavailable.getMessage()), unavailable);
+        }
+    }
+
+    private int compareLogs(ParseResult given) throws IOException {
+        ComparisonCase workload = workload(catchUp(given));
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
+        checkEviction();
         Map<Product, StockRelease> releases = peerOptions.releases(peers);
         List<Pairs> results = new ArrayList<>();
         peers.forEach(peer -> results.add(new Pairs(peer, releases.get(peer.product()), new Comparison())));
@@ -180,14 +226,14 @@ final class BenchCompare implements Callable<Integer> {
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
             ComparisonSeries series = rounds.open(workspace, describe(workload, peers, releases.values()));
             bandwidth = workspace.run(directory -> DataDisk.measureBandwidth(directory, SystemClock.INSTANCE));
-            int replicas = workload.replication().writeQuorum();
-            workspace.requireSpace(
-                    workload.steady()
-                            ? DataDisk.steadySpaceNeeded(ledgers, replicas)
-                            : DataDisk.spaceNeeded(workload.plan(), replicas, bandwidth, workload.halfRate()));
+            workspace.requireSpace(spaceNeeded(workload, bandwidth));
 
             Map<String, SystemRun> systems = new LinkedHashMap<>();
-            systems.put(ComparisonSeries.DAYBOOK, rep -> runner.runDaybook());
+            for (Peer peer : peers) {
+                systems.putIfAbsent(
+                        counterpart(peer),
+                        rep -> peer == Peer.FLOOR_RELAY ? runner.runDaybookThroughProxy() : runner.runDaybook());
+            }
             results.forEach(pairs ->
                     systems.put(pairs.peer().toString(), rep -> runner.runPeer(pairs.peer(), pairs.release())));
             systems.replaceAll((name, system) -> rep -> run(workload, name, rep, system));
@@ -204,14 +250,33 @@ final class BenchCompare implements Callable<Integer> {
 
     private void addRound(Map<String, Map<String, Object>> round, List<Pairs> results) {
         round.forEach((system, figures) -> Comparison.warnIfCold(system, Comparison.compilerShare(figures)));
+        if (only.contains(TopicPart.CATCH_UP_COLD)) {
+            round.forEach(Comparison::warnIfCached);
+        }
         if (output.json()) {
             round.values().forEach(JsonOutput::print);
         }
-        Map<String, Object> ours = Objects.requireNonNull(round.get(ComparisonSeries.DAYBOOK));
         for (Pairs pairs : results) {
             pairs.comparison()
-                    .add(ours, Objects.requireNonNull(round.get(pairs.peer().toString())));
+                    .add(
+                            Objects.requireNonNull(round.get(counterpart(pairs.peer()))),
+                            Objects.requireNonNull(round.get(pairs.peer().toString())));
         }
+    }
+
+    /** Returns the name of the run of Daybook that {@code peer} is compared with. */
+    private static String counterpart(Peer peer) {
+        return peer == Peer.FLOOR_RELAY ? ComparisonSeries.DAYBOOK_PROXY : ComparisonSeries.DAYBOOK;
+    }
+
+    private long spaceNeeded(ComparisonCase workload, double bandwidth) {
+        int replicas = workload.replication().writeQuorum();
+        if (workload.catchUp() != null) {
+            return DataDisk.backlogSpaceNeeded(workload.plan().volume(), replicas);
+        }
+        return workload.steady()
+                ? DataDisk.steadySpaceNeeded(ledgers, replicas)
+                : DataDisk.spaceNeeded(workload.plan(), replicas, bandwidth, workload.halfRate());
     }
 
     /** Returns what saved rounds must have in common with this comparison. Settings are hashed, because they can be secret. */
@@ -230,24 +295,22 @@ final class BenchCompare implements Callable<Integer> {
     }
 
     private int compareTopics(ParseResult given) throws IOException {
-        for (String option : List.of("--size", "--streams", "--rate", "--replication", "--verify-last")) {
-            if (given.hasMatchedOption(option)) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "%s does not apply to the fixed loads of Kafka's client; omit it, or add --target stream"
-                                .formatted(option));
-            }
-        }
+        reject(
+                given,
+                List.of("--size", "--streams", "--rate", "--replication", "--verify-last"),
+                "the fixed loads of Kafka's client; omit it, or add --target stream");
+        reject(given, List.of("--volume"), "the fixed loads of Kafka's client; omit it");
         target = BenchLoad.Target.STREAM;
-        ComparisonCase workload = workload();
+        ComparisonCase workload = workload(null);
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
+        checkEviction();
         StockRelease release =
                 Objects.requireNonNull(peerOptions.releases(peers).get(Product.KAFKA));
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
             ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown::received);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            List<TopicPart> parts = List.copyOf(only.isEmpty() ? EnumSet.allOf(TopicPart.class) : EnumSet.copyOf(only));
+            List<TopicPart> parts = only.isEmpty() ? TopicPart.defaults() : List.copyOf(EnumSet.copyOf(only));
             ComparisonSeries series =
                     rounds.open(workspace, describe(workload, List.of(peers, parts), List.of(release)));
             TopicReport report =
@@ -273,7 +336,11 @@ final class BenchCompare implements Callable<Integer> {
                 environment.get("disk"),
                 report.diskMBs());
         for (Pairs pairs : report.peers()) {
-            System.out.printf("%npeer: %s%s%n", pairs.peer(), pairs.version() == null ? "" : " " + pairs.version());
+            System.out.printf(
+                    "%npeer: %s%s%s%n",
+                    pairs.peer(),
+                    pairs.version() == null ? "" : " " + pairs.version(),
+                    pairs.peer() == Peer.FLOOR_RELAY ? ", against Daybook through a proxy" : "");
             output.print(new Table<>(ComparisonReport.FigureRow.class, pairs.rows()));
         }
     }
@@ -313,7 +380,7 @@ final class BenchCompare implements Callable<Integer> {
         }
     }
 
-    private ComparisonCase workload() {
+    private ComparisonCase workload(CatchUpLoad.@Nullable Cache catchUp) {
         rounds.check();
         DataSize size = load.size();
         if (size.bytes() > 1 << 20) {
@@ -334,8 +401,11 @@ final class BenchCompare implements Callable<Integer> {
                             .formatted(window, size, ledgers, target.noun(), windowMax));
         }
         try {
+            long backlogBytes = catchUp == null
+                    ? Long.MAX_VALUE
+                    : Objects.requireNonNullElse(volume, DEFAULT_VOLUME).bytes();
             LoadPlan plan = new LoadPlan(
-                    (int) size.bytes(), (int) window, rate, ledgers, Long.MAX_VALUE, times.warmup(), times.duration());
+                    (int) size.bytes(), (int) window, rate, ledgers, backlogBytes, times.warmup(), times.duration());
             return new ComparisonCase(
                     target.noun(),
                     plan,
@@ -343,7 +413,8 @@ final class BenchCompare implements Callable<Integer> {
                     isHalfRate(),
                     (int) windowMax,
                     verify.bytes(),
-                    rounds.steady());
+                    rounds.steady(),
+                    catchUp);
         } catch (IllegalArgumentException invalid) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
         }

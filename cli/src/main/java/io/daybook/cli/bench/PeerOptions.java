@@ -25,7 +25,7 @@ final class PeerOptions {
             paramLabel = "PEER,…",
             split = ",",
             description =
-                    "the systems to compare with. For ledgers: bookkeeper (default), bookkeeper-tuned, floor. For streams: distributedlog (default), distributedlog-tuned, kafka, kafka-tuned, kafka-fsync, floor")
+                    "the systems to compare with. For ledgers: bookkeeper (default), bookkeeper-tuned, floor. For streams: distributedlog (default), distributedlog-tuned, kafka, kafka-tuned, kafka-fsync, floor, and floor-relay for catching up through a proxy")
     private List<String> names = List.of();
 
     @Option(
@@ -62,6 +62,7 @@ final class PeerOptions {
             if (peers.isEmpty()) {
                 peers.add(streams ? Peer.DISTRIBUTEDLOG : Peer.BOOKKEEPER);
             }
+            peers.forEach(peer -> peer.checkLoad(streams, workload.catchUp() != null));
             peers.forEach(peer -> peer.checkWorkload(streams, workload.plan(), workload.replication()));
         } catch (IllegalArgumentException unsuitable) {
             throw new CommandFailure(ExitCode.USAGE, String.valueOf(unsuitable.getMessage()), unsuitable);

@@ -123,6 +123,8 @@ final class BenchChartTest {
         chart("chart.svg", Files.writeString(result, "figure unit")).assertFailed(ExitCode.USAGE, "-o json");
         chart("chart.svg", Files.writeString(result, "{\"peer\":\"daybook\"}"))
                 .assertFailed(ExitCode.USAGE, "complete");
+        chart("chart.svg", Files.writeString(result, summary().replace("/write/", "/catch-up-cold/")))
+                .assertFailed(ExitCode.USAGE, "only appends");
         chart("none/chart.svg", Files.writeString(result, summary())).assertFailed(ExitCode.USAGE, "--svg");
     }
 }

@@ -51,6 +51,21 @@ final class BenchCompareTest {
     }
 
     @Test
+    void rejectsWhatDoesNotApplyToCatchingUp() {
+        compare("--only", "replay").assertFailed(ExitCode.USAGE, "either catch-up or catch-up-cold");
+        compare("--only", "catch-up,catch-up-cold").assertFailed(ExitCode.USAGE, "either catch-up or catch-up-cold");
+        compare("--only", "catch-up", "--rate", "10").assertFailed(ExitCode.USAGE, "--rate does not apply");
+        compare("--only", "catch-up", "--ledgers", "2").assertFailed(ExitCode.USAGE, "one log");
+        compare("--only", "catch-up", "--volume", "1B").assertFailed(ExitCode.USAGE, "smaller than one record");
+        compare("--only", "catch-up", "--with", "floor-relay").assertFailed(ExitCode.USAGE, "--target stream");
+        compare("--target", "stream", "--with", "floor-relay").assertFailed(ExitCode.USAGE, "--only catch-up");
+        compare("--only", "catch-up", "--target", "stream", "--with", "kafka")
+                .assertFailed(ExitCode.USAGE, "omit --target");
+        compare("--volume", "1MiB").assertFailed(ExitCode.USAGE, "--volume does not apply to appends");
+        compare("--with", "kafka", "--volume", "1MiB").assertFailed(ExitCode.USAGE, "--volume does not apply");
+    }
+
+    @Test
     void rejectsClassPathWithoutBookKeeper() {
         compare("--stock-class-path", directory + "/*")
                 .assertFailed(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
