@@ -1,70 +1,20 @@
 package io.daybook.stream;
 
 import io.daybook.base.Internal;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a {@link StoredBatch} that is still in the buffer in which a bookie's response arrived. The reader that
- * lent the buffer can take it back at any time, and leaves a copy on the heap. A consumer that drops the batch
- * therefore causes no leak.
- *
- * <pre>
- * LENT   -> COPIED    the reader has revoked the lease, or the consumer has asked for an array
- * LENT   -> RELEASED  the consumer has sent the batch
- * </pre>
- *
- * <p>Thread safety: thread-safe. It has a lock because the reader and the consumer run on different threads.
+ * The bytes of a {@link StoredBatch} that are not on the heap. Implementations are thread-safe.
  *
  * @hidden
  */
 @Internal
-public final class BatchLease {
-    private final int size;
-    // Set only while lent.
-    private @Nullable ByteBuf buffer;
-    private byte @Nullable [] copy;
+public interface BatchLease {
+    /** Returns the size of the batch in bytes. */
+    int size();
 
-    /** Takes ownership of {@code buffer}. */
-    public BatchLease(ByteBuf buffer) {
-        this.buffer = buffer;
-        this.size = buffer.readableBytes();
-    }
+    /** Moves the batch to the heap, and returns it. Fails after {@link #release}, unless it was moved before. */
+    byte[] bytes();
 
-    public int size() {
-        return size;
-    }
-
-    public synchronized boolean isLent() {
-        return buffer != null;
-    }
-
-    /** Replaces the buffer with a copy, unless it has been released. */
-    public synchronized void revoke() {
-        if (buffer != null) {
-            copy = ByteBufUtil.getBytes(buffer);
-            release();
-        }
-    }
-
-    synchronized void release() {
-        if (buffer != null) {
-            buffer.release();
-            buffer = null;
-        }
-    }
-
-    synchronized byte[] bytes() {
-        revoke();
-        if (copy == null) {
-            throw new IllegalStateException("the batch has been released");
-        }
-        return copy;
-    }
-
-    synchronized ByteBuf retainBuffer() {
-        return buffer == null ? Unpooled.wrappedBuffer(bytes()) : buffer.retainedSlice();
-    }
+    /** Reports that the bytes are no longer needed. */
+    void release();
 }

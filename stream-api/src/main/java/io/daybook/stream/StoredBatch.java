@@ -1,8 +1,6 @@
 package io.daybook.stream;
 
 import io.daybook.base.Internal;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,16 +46,6 @@ public record StoredBatch(
     /** Returns the size of the encoded batch in bytes. */
     public int size() {
         return lease == null ? bytes.length : lease.size();
-    }
-
-    /**
-     * Returns the encoded batch without copying it. The caller must release the buffer, and must not modify it.
-     *
-     * @hidden
-     */
-    @Internal
-    public ByteBuf retainBuffer() {
-        return lease == null ? Unpooled.wrappedBuffer(bytes) : lease.retainBuffer();
     }
 
     /**

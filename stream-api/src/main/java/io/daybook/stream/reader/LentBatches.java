@@ -1,7 +1,7 @@
 package io.daybook.stream.reader;
 
-import io.daybook.stream.BatchLease;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.RecordBatch;
 import java.util.ArrayDeque;
 
@@ -17,7 +17,7 @@ final class LentBatches {
     static final int LENT_BYTES_MAX = 8 << 20;
 
     // Oldest first.
-    private final ArrayDeque<BatchLease> leases = new ArrayDeque<>(0);
+    private final ArrayDeque<BufferLease> leases = new ArrayDeque<>(0);
     private long bytes;
     private volatile boolean lending;
 
@@ -33,7 +33,7 @@ final class LentBatches {
         while (!leases.isEmpty() && (!leases.element().isLent() || bytes + batch.size() > LENT_BYTES_MAX)) {
             revokeOldest();
         }
-        BatchLease lease = new BatchLease(batch.frame());
+        BufferLease lease = new BufferLease(batch.frame());
         leases.add(lease);
         bytes += lease.size();
         return new StoredBatch(batch.header().baseOffset(), batch.header().recordCount(), new byte[0], lease);
@@ -47,7 +47,7 @@ final class LentBatches {
     }
 
     private void revokeOldest() {
-        BatchLease oldest = leases.remove();
+        BufferLease oldest = leases.remove();
         bytes -= oldest.size();
         oldest.revoke();
     }

@@ -7,6 +7,7 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.record.BatchStamp;
+import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordBatch;
 import io.netty.buffer.ByteBuf;
@@ -35,7 +36,7 @@ final class LentBatchesTest {
         assertThat(handOut(100_000).lease()).isNull();
         lent.startLending();
         assertThat(handOut(100).lease()).isNull();
-        assertThat(handOut(100_000).lease().isLent()).isTrue();
+        assertThat(((BufferLease) handOut(100_000).lease()).isLent()).isTrue();
         lent.revokeAll();
     }
 
@@ -47,7 +48,7 @@ final class LentBatchesTest {
         ByteBuf memory = batch.frame();
         StoredBatch stored = lent.handOut(batch);
         batch.close();
-        ByteBuf sending = stored.retainBuffer();
+        ByteBuf sending = BufferLease.retainBuffer(stored);
 
         lent.revokeAll();
 
@@ -65,7 +66,7 @@ final class LentBatchesTest {
                 IntStream.range(0, 30).mapToObj(i -> handOut(500_000)).toList();
 
         assertThat(dropped.stream()
-                        .filter(batch -> batch.lease().isLent())
+                        .filter(batch -> ((BufferLease) batch.lease()).isLent())
                         .mapToInt(StoredBatch::size)
                         .sum())
                 .isBetween(1, LentBatches.LENT_BYTES_MAX);
@@ -80,6 +81,6 @@ final class LentBatchesTest {
         stored.release();
 
         assertThatThrownBy(stored::bytes).isInstanceOf(IllegalStateException.class);
-        assertThatThrownBy(stored::retainBuffer).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> BufferLease.retainBuffer(stored)).isInstanceOf(IllegalStateException.class);
     }
 }

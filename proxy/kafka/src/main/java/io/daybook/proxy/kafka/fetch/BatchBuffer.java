@@ -6,6 +6,7 @@ import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
+import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.KafkaBody;
 import io.daybook.stream.record.RecordFormat;
 import io.netty.buffer.ByteBuf;
@@ -110,7 +111,7 @@ final class BatchBuffer {
     private Entry entryOf(StoredBatch batch, long from, boolean shared) {
         BatchHeader header;
         boolean hasCodec;
-        ByteBuf bytes = batch.retainBuffer();
+        ByteBuf bytes = BufferLease.retainBuffer(batch);
         try {
             header = RecordFormat.readHeader(bytes);
             hasCodec = header.hasKafkaBody()

@@ -6,6 +6,7 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.record.BatchHeader;
+import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.RecordCursor;
 import io.daybook.stream.record.RecordFormat;
 import io.netty.buffer.ByteBuf;
@@ -71,7 +72,7 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
      */
     KafkaBatchEncoder(StoredBatch batch, long from, int sizeMax, boolean createTimeOnly) {
         this.batch = batch;
-        ByteBuf bytes = batch.retainBuffer();
+        ByteBuf bytes = BufferLease.retainBuffer(batch);
         try {
             BatchHeader header = RecordFormat.readHeader(bytes);
             this.cursor =
@@ -157,7 +158,7 @@ final class KafkaBatchEncoder implements ResponseRecords.Batch {
 
     @Override
     public void writeTo(ByteBuffer to) {
-        ByteBuf bytes = batch.retainBuffer();
+        ByteBuf bytes = BufferLease.retainBuffer(batch);
         try {
             if (RecordCursor.isPlain(cursor.header())) {
                 // The reader may have moved the batch to the heap since the records were selected.

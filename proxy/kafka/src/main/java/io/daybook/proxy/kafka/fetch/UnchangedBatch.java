@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.record.BufferLease;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 
@@ -41,6 +42,6 @@ record UnchangedBatch(StoredBatch stored, int index) implements ResponseRecords.
     @Override
     public ByteBuf share(ByteBuffer to) {
         to.putLong(stored.firstOffset());
-        return stored.retainBuffer().skipBytes(index + Long.BYTES);
+        return BufferLease.retainBuffer(stored).skipBytes(index + Long.BYTES);
     }
 }

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.time.SystemClock;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
-import io.daybook.stream.BatchLease;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchStamp;
+import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.RecordCursor;
@@ -100,7 +100,7 @@ class BatchBufferTest {
         List<LogRecord> written = IntStream.range(0, 40).mapToObj(i -> record()).toList();
         byte[] bytes = batch(0, written, Codec.NONE).bytes();
         ByteBuf memory = Unpooled.wrappedBuffer(bytes);
-        BatchLease lease = new BatchLease(memory);
+        BufferLease lease = new BufferLease(memory);
         BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
         buffer.add(List.of(new StoredBatch(0, written.size(), new byte[0], lease)), false);
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.proxy.kafka.api.ResponseFrame;
 import io.daybook.proxy.kafka.api.ResponseRecords;
-import io.daybook.stream.BatchLease;
 import io.daybook.stream.StoredBatch;
+import io.daybook.stream.record.BufferLease;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -37,7 +37,7 @@ final class SharedBatchesTest {
             new Random(i).nextBytes(bytes);
             ByteBuf buffer = Unpooled.directBuffer(bytes.length).writeBytes(bytes);
             memory.add(buffer);
-            stored.add(new StoredBatch(i, 1, new byte[0], new BatchLease(buffer)));
+            stored.add(new StoredBatch(i, 1, new byte[0], new BufferLease(buffer)));
         }
         return new ResponseRecords(
                 stored.stream()
