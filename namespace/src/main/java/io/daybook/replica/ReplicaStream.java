@@ -6,6 +6,7 @@ import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -68,6 +69,13 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
                             .formatted(info.name()));
         }
         return info;
+    }
+
+    /** Protects a writer's stream against a later retention or compaction, unless {@code config} already does. */
+    static CompletableFuture<Void> protect(StreamWriter writer, StreamConfig config) {
+        return config.properties().containsKey(StreamConfig.KEEP_PROPERTY)
+                ? CompletableFuture.completedFuture(null)
+                : writer.setProperty(StreamConfig.KEEP_PROPERTY, "it stores the state of a replica");
     }
 
     private static StreamConfig suitable(StreamConfig config) {

@@ -78,6 +78,13 @@ public record StreamConfig(
             ArchivePolicy.OFF,
             false);
 
+    /**
+     * The key of the {@linkplain #withProperties property} that protects a stream whose oldest records are still needed.
+     * A change that leaves the property in place and turns on a retention or compaction is refused. The value is the reason,
+     * which the refusal quotes.
+     */
+    public static final String KEEP_PROPERTY = "daybook.keep";
+
     // The same limit as for ledgers.
     private static final int ENSEMBLE_MAX = 64;
     // The properties are part of the metadata that every segment roll writes.
@@ -358,7 +365,7 @@ public record StreamConfig(
 
     /**
      * Replaces the application's own metadata of the stream, such as the name of a schema. Daybook stores the
-     * properties and does not interpret them. Every client that may describe the stream can read them.
+     * properties and interprets only {@link #KEEP_PROPERTY}. Every client that may describe the stream can read them.
      *
      * @param next keys and values with at most 4 KiB of UTF-8 in all; keys must not be empty
      * @return a copy of this configuration with that value

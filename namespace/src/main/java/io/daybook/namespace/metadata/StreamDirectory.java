@@ -17,6 +17,7 @@ import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicCompaction;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.MissingStream;
+import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -350,6 +351,17 @@ public final class StreamDirectory {
             throw new StreamException.Invalid(
                     "whether stream %s has event times is fixed at its creation".formatted(name));
         }
+        String reasonToKeep = next.properties().get(StreamConfig.KEEP_PROPERTY);
+        if (reasonToKeep != null && deletesRecords(next) && !deletesRecords(current)) {
+            throw new StreamException.Invalid(
+                    "stream %s cannot have a retention or compaction, because its property %s says: %s; to delete its records anyway, remove that property"
+                            .formatted(name, StreamConfig.KEEP_PROPERTY, reasonToKeep));
+        }
+    }
+
+    private static boolean deletesRecords(StreamConfig config) {
+        return !config.retention().equals(Retention.FOREVER)
+                || config.compaction().enabled();
     }
 
     /** Deletes a cursor, and completes with whether it existed. */

@@ -10,6 +10,7 @@ import io.daybook.namespace.LogWriter;
 import io.daybook.replica.Replica;
 import io.daybook.replica.ReplicaOptions;
 import io.daybook.replica.StateMachine;
+import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
@@ -21,6 +22,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -234,6 +236,29 @@ class ReplicaContractTest extends ClientContract {
         assertThat(daybook.describe(name + "/snapshots").tail())
                 .as("the snapshot is stored, because an earlier one might expire")
                 .isPositive();
+    }
+
+    @Test
+    void protectsItsStreamsAgainstALaterRetentionOrCompaction() {
+        daybook.create(name);
+        try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
+            await(leader.snapshot());
+        }
+        Retention week = Retention.of(Duration.ofDays(7));
+
+        for (String stream : List.of(name, name + "/snapshots")) {
+            assertThatThrownBy(() -> daybook.configure(stream, config -> config.withRetention(week)))
+                    .isInstanceOf(StreamException.Invalid.class)
+                    .hasMessageContainingAll(stream, "state of a replica", StreamConfig.KEEP_PROPERTY);
+            assertThatThrownBy(() -> daybook.configure(stream, config -> config.withCompaction(CompactionPolicy.ON)))
+                    .isInstanceOf(StreamException.Invalid.class)
+                    .hasMessageContaining("state of a replica");
+            daybook.configure(stream, config -> config.withProperty("owner", "billing"));
+        }
+        assertThat(stateOfNewReplica()).isEqualTo("a");
+
+        daybook.configure(name, config -> config.withRetention(week).withProperty(StreamConfig.KEEP_PROPERTY, null));
+        assertThat(daybook.describe(name).config().retention()).isEqualTo(week);
     }
 
     @Test
