@@ -187,6 +187,7 @@ public final class Replica<R extends @Nullable Object> implements AutoCloseable 
     public static <R extends @Nullable Object> CompletableFuture<Replica<R>> startAsync(
             Namespace namespace, String name, StateMachine<R> machine, ReplicaOptions options) {
         Objects.requireNonNull(machine, "the state machine must not be null");
+        Objects.requireNonNull(options, "the options must not be null");
         return ReplicaStream.ofLog(namespace, name)
                 .thenCompose(log -> ReplicaStream.ofSnapshots(namespace, name).thenApply(snapshots -> {
                     Replica<R> replica = new Replica<>(namespace, log, snapshots, machine, options);

@@ -10,9 +10,13 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** One of the two streams of a replica, with a configuration under which it loses no record by itself. */
 record ReplicaStream(LogStream stream, StreamConfig config) {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaStream.class);
+    private static final String REASON_TO_KEEP = "it stores the state of a replica";
 
     /** Opens a log. A missing one is not created while the snapshots of an earlier log remain. */
     static CompletableFuture<ReplicaStream> ofLog(Namespace namespace, String name) {
@@ -73,9 +77,16 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
 
     /** Protects a writer's stream against a later retention or compaction, unless {@code config} already does. */
     static CompletableFuture<Void> protect(StreamWriter writer, StreamConfig config) {
-        return config.properties().containsKey(StreamConfig.KEEP_PROPERTY)
-                ? CompletableFuture.completedFuture(null)
-                : writer.setProperty(StreamConfig.KEEP_PROPERTY, "it stores the state of a replica");
+        if (config.properties().containsKey(StreamConfig.KEEP_PROPERTY)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        try {
+            config.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
+        } catch (IllegalArgumentException full) {
+            LOG.warn("stream {} is not protected against a retention: {}", writer.stream(), full.getMessage());
+            return CompletableFuture.completedFuture(null);
+        }
+        return writer.setProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
     }
 
     private static StreamConfig suitable(StreamConfig config) {

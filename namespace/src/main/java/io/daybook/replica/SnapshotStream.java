@@ -95,8 +95,10 @@ record SnapshotStream(LogStream stream, StreamId log) {
             if (!key.group(3).equals(log.toString())) {
                 throw ofAnotherLog(stream.name());
             }
+            // A retention can have deleted the first parts.
             return CompletableFuture.completedFuture(
-                    Optional.of(new Snapshot(Long.parseLong(key.group(2)), end - 1, Long.parseLong(key.group(4)))));
+                    Optional.of(new Snapshot(Long.parseLong(key.group(2)), end - 1, Long.parseLong(key.group(4))))
+                            .filter(found -> found.start() >= head));
         });
     }
 

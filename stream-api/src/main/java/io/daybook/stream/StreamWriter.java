@@ -3,7 +3,6 @@ package io.daybook.stream;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Futures;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -134,8 +133,7 @@ public interface StreamWriter {
      *     or if this writer shares the stream through a proxy.
      */
     default CompletableFuture<Void> setProperty(String key, @Nullable String value) {
-        WriterCommand.Property property =
-                new WriterCommand.Property(Objects.requireNonNull(key, "the key must not be null"), value, 0);
+        WriterCommand.Property property = new WriterCommand.Property(key, value, 0);
         return Futures.own(
                 execute(WriterCommand.of(property, AppendOptions.DEFAULT)).thenRun(() -> {}));
     }

@@ -22,6 +22,9 @@ public record WriterCommand(
     public WriterCommand {
         Objects.requireNonNull(kind, "the kind must not be null");
         Objects.requireNonNull(guard, "the guard must not be null");
+        if ((kind == Kind.SET_PROPERTY) != (property != null)) {
+            throw new IllegalArgumentException("a command has a property if its kind is SET_PROPERTY, and only then");
+        }
     }
 
     public WriterCommand(Kind kind, long offset, AppendOptions guard) {
@@ -48,7 +51,11 @@ public record WriterCommand(
      *     the change has no number
      * @hidden
      */
-    public record Property(String key, @Nullable String value, long sequence) {}
+    public record Property(String key, @Nullable String value, long sequence) {
+        public Property {
+            Objects.requireNonNull(key, "the key must not be null");
+        }
+    }
 
     /** @hidden */
     public enum Kind {

@@ -262,6 +262,26 @@ class ReplicaContractTest extends ClientContract {
     }
 
     @Test
+    void ignoresASnapshotThatHasLostItsFirstParts() {
+        try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
+            daybook.configure(name + "/snapshots", config -> config.withRetention(Retention.of(Duration.ofDays(7))));
+            assertThatFailureOf(leader.snapshot()).hasMessageContaining("retention");
+        }
+        daybook.truncate(name + "/snapshots", StartPosition.offset(1));
+        daybook.configure(name + "/snapshots", config -> config.withRetention(Retention.FOREVER));
+
+        assertThat(stateOfNewReplica()).isEqualTo("a");
+    }
+
+    @Test
+    void leadsALogThatHasNoSpaceForAnotherProperty() {
+        daybook.createIfMissing(name, defaults -> defaults.withProperty("schema", "x".repeat(4_080)));
+        leaderWith(ReplicaOptions.DEFAULT, "a").close();
+
+        assertThat(stateOfNewReplica()).isEqualTo("a");
+    }
+
+    @Test
     void refusesLogWithRetention() {
         daybook.createIfMissing(name, defaults -> defaults.withRetention(Retention.of(Duration.ofDays(7))));
 
