@@ -774,7 +774,7 @@
             <trimStackTrace>false</trimStackTrace>
             <argLine>@{argLine} ${tests.jit} ${tests.pages} -XX:MetaspaceSize=128m -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
             <!-- These select the developer's own cluster, which no test may use -->
-            <excludedEnvironmentVariables>DAYBOOK_CONFIG,DAYBOOK_METADATA</excludedEnvironmentVariables>
+            <excludedEnvironmentVariables>DAYBOOK_CONFIG,DAYBOOK_METADATA,DAYBOOK_METADATA_URI</excludedEnvironmentVariables>
             <environmentVariables>
               <!-- The AWS SDK must never ask the host for credentials -->
               <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>

@@ -103,6 +103,8 @@ class CommandProcessTest {
         Path invalid = Files.writeString(directory.resolve("invalid.yaml"), "client: {unknown: 1}");
 
         assertThat(errorsWithVariable(selected, 0, "bookie", "list")).isEmpty();
+        assertThat(errorsWithVariable(selected, 3, "ledger", "info", "987654"))
+                .contains("using " + selected + " from DAYBOOK_CONFIG");
         assertThat(errorsWithVariable(invalid, 2, "bookie", "list")).contains("invalid.yaml");
         assertThat(errorsWithVariable(invalid, 0, "bookie", "list", "--config", selected.toString()))
                 .isEmpty();

@@ -213,8 +213,8 @@ final class ClusterHealth {
             findings.add(Finding.of(WARNING, "dead-disk", sentence)
                     .withLocation(id, path)
                     .withAdvice(
-                            "Mount an empty disk in its place, or remove the directory from the configuration. Then stop the bookie, and start it as follows. To verify the other copies first, use 'bookie rejoin' instead of this setting.",
-                            "daybook bookie start --config bookie.yaml --set bookie.accept-data-loss=true"));
+                            "Mount an empty disk in its place, or remove the directory from the configuration. Then stop the bookie, run this command on its machine, and start it again:",
+                            "daybook bookie rejoin %s --config bookie.yaml".formatted(id)));
         } else if (freePercent < FREE_PERCENT_MIN) {
             String sentence =
                     "The disk of %s on bookie %s is nearly full: %d %% free.".formatted(path, id, freePercent);

@@ -344,6 +344,7 @@ final class ClusterViewTest {
                 .satisfies(dead -> {
                     assertThat(dead.bookie()).isEqualTo("b1");
                     assertThat(dead.directory()).isEqualTo("/disk2");
+                    assertThat(dead.command()).startsWith("daybook bookie rejoin b1 ");
                 });
     }
 

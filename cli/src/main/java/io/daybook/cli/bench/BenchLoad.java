@@ -258,11 +258,11 @@ abstract class BenchLoad implements Callable<Integer> {
         }
     }
 
-    /** Returns whether the options ask for a temporary cluster. One is also started if no other cluster is found. */
     private ClientOptions.Settings settings() {
         return wantsTemporaryCluster() ? client.readWithoutVariable() : client.read();
     }
 
+    /** Returns whether the options ask for a temporary cluster. One is also started if no other cluster is found. */
     private boolean wantsTemporaryCluster() {
         return local || load.data() != null;
     }

@@ -64,8 +64,9 @@ final class ClusterFiles {
         admin.add(PASSWORD, () -> "daybook:" + HexFormat.of().formatHex(TokenKey.newSecret()) + "\n");
         if (!admin.has(PUBLIC_TOKEN_KEY)) {
             TokenKey.Pair pair = TokenKey.newPair();
+            // The public key marks the pair as complete, so an interrupted run is repeated.
+            admin.replace(TOKEN_KEY, pair.privateKey().reveal());
             admin.add(PUBLIC_TOKEN_KEY, pair::publicKey);
-            admin.add(TOKEN_KEY, pair.privateKey()::reveal);
         }
     }
 

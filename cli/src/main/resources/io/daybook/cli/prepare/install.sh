@@ -14,7 +14,7 @@ record=/etc/daybook/installed
 
 fail() { echo "install.sh: $*" >&2; exit 1; }
 checksum() { [ ! -f "$1" ] || sha256sum <"$1" | cut -d' ' -f1; }
-recorded() { [ ! -f "$record" ] || awk -v file="$1" '$2 == file { print $1 }' "$record"; }
+recorded() { cat "$record.new" "$record" 2>/dev/null | awk -v file="$1" '$2 == file { print $1; exit }'; }
 target() { case $1 in systemd/*) echo "/etc/systemd/system/${1#systemd/}" ;; *) echo "/etc/daybook/$1" ;; esac; }
 
 case $* in
@@ -75,7 +75,10 @@ for file in $changed; do
     # Running servers reload some of these files, so each is replaced in one step.
     # shellcheck disable=SC2086 # the options are split into words on purpose
     install -D $access "$file" "$(target "$file").new"
-    [ ! -f "$(target "$file")" ] || [ -n "$(recorded "$file")" ] || cp -p "$(target "$file")" "$(target "$file").orig"
+    if [ -f "$(target "$file")" ] && [ -z "$(recorded "$file")" ]; then
+        cp -p "$(target "$file")" "$(target "$file").orig"
+        echo "saved the previous file as $(target "$file").orig"
+    fi
     mv -f "$(target "$file").new" "$(target "$file")"
     [ ! -f "$record" ] || echo "installed $(target "$file")"
 done
