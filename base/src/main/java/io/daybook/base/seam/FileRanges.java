@@ -2,6 +2,7 @@ package io.daybook.base.seam;
 
 import io.daybook.base.Internal;
 import java.nio.channels.FileChannel;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,12 +14,27 @@ import java.util.List;
  */
 @Internal
 public record FileRanges(FileChannel channel, List<Range> ranges, Runnable onRelease) {
+    private static final int GAP_BYTES_MAX = 16 << 10;
 
     /** Consecutive bytes of a file. */
     public record Range(long position, int length) {
         public long end() {
             return position + length;
         }
+    }
+
+    /** Merges ascending ranges that are so close that one read is cheaper than two, and includes the bytes between. */
+    public static List<Range> spans(List<Range> ranges) {
+        List<Range> spans = new ArrayList<>();
+        for (Range next : ranges) {
+            Range last = spans.isEmpty() ? null : spans.get(spans.size() - 1);
+            if (last != null && next.position() - last.end() <= GAP_BYTES_MAX) {
+                spans.set(spans.size() - 1, new Range(last.position(), (int) (next.end() - last.position())));
+            } else {
+                spans.add(next);
+            }
+        }
+        return spans;
     }
 
     /** Returns the total length in bytes. */

@@ -108,21 +108,23 @@ final class ChannelFile implements DiskFile {
             if (closed) {
                 throw new ClosedChannelException();
             }
-            load(ranges.get(0).position(), ranges.get(ranges.size() - 1).end());
+            load(FileRanges.spans(ranges));
             users.incrementAndGet();
             return new FileRanges(channel, ranges, this::onReturned);
         });
     }
 
     /** A transfer to the null device reads the missing pages, and copies none. */
-    private void load(long from, long to) throws IOException {
+    private void load(List<FileRanges.Range> spans) throws IOException {
         try (FileChannel sink = FileChannel.open(NULL_DEVICE, StandardOpenOption.WRITE)) {
-            for (long at = from; at < to; ) {
-                long count = channel.transferTo(at, to - at, sink);
-                if (count <= 0) {
-                    throw new EOFException("%s ends at %d instead of %d".formatted(path, at, to));
+            for (FileRanges.Range span : spans) {
+                for (long at = span.position(); at < span.end(); ) {
+                    long count = channel.transferTo(at, span.end() - at, sink);
+                    if (count <= 0) {
+                        throw new EOFException("%s ends at %d instead of %d".formatted(path, at, span.end()));
+                    }
+                    at += count;
                 }
-                at += count;
             }
         }
     }

@@ -127,6 +127,18 @@ public final class EntryIndex implements AutoCloseable {
      * {@code bytesMax} bytes.
      */
     public @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax) {
+        return find(ledgerId, entryId, lastWanted, bytesMax, ADOPTED_GAP_BYTES_MAX);
+    }
+
+    /**
+     * Finds runs as {@link #find} does, for a caller that reads each run separately. Adopted runs may then be far apart,
+     * and a long gap counts towards {@code bytesMax} only as much as a short one.
+     */
+    public @Nullable ReadRange findScattered(long ledgerId, long entryId, long lastWanted, long bytesMax) {
+        return find(ledgerId, entryId, lastWanted, bytesMax, Long.MAX_VALUE);
+    }
+
+    private @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax, long gapMax) {
         try (Rows.Cursor cursor = runsOf(ledgerId)) {
             CurrentRun start = findCurrentRun(cursor, ledgerId, entryId);
             if (start == null) {
@@ -138,6 +150,7 @@ public final class EntryIndex implements AutoCloseable {
             long file = last.file();
 
             long lastEntry = start.last();
+            long bytes = last.blockLength();
             for (cursor.seek(runKey(ledgerId, entryId, Long.MAX_VALUE));
                     lastEntry > entryId && isRunOf(cursor, ledgerId);
                     cursor.next()) {
@@ -151,7 +164,9 @@ public final class EntryIndex implements AutoCloseable {
                     lastEntry = Math.max(entryId, next.ids().first() - 1);
                     break;
                 } else if (next.file() == file) {
-                    if (!follows(last, next) || next.blockEnd() - start.run().blockOffset() > bytesMax) {
+                    long gap = next.blockOffset() - last.blockEnd();
+                    bytes += Math.min(gap, ADOPTED_GAP_BYTES_MAX) + next.blockLength();
+                    if (!follows(last, next, gapMax) || bytes > bytesMax) {
                         break;
                     }
                     runs.add(next);
@@ -167,11 +182,9 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /** Returns whether one read can fetch {@code next} together with {@code previous}, a run of the same file. */
-    private static boolean follows(EntryRun previous, EntryRun next) {
+    private static boolean follows(EntryRun previous, EntryRun next, long gapMax) {
         long gap = next.blockOffset() - previous.blockEnd();
-        return previous.isAdopted() == next.isAdopted()
-                && gap >= 0
-                && gap <= (next.isAdopted() ? ADOPTED_GAP_BYTES_MAX : 0);
+        return previous.isAdopted() == next.isAdopted() && gap >= 0 && gap <= (next.isAdopted() ? gapMax : 0);
     }
 
     /** Returns the ids of all entries of a ledger in ascending order, or an empty array. */

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The part of an entry log file that one read fetches: consecutive blocks with entries of one ledger.
  *
- * @param runs one or more runs, in consecutive blocks; adopted runs may have short gaps between them
+ * @param runs one or more runs, in consecutive blocks; adopted runs may have gaps between them
  * @param firstEntry the lowest entry id that may be served from this range; lower ones may have a newer copy elsewhere
  * @param lastEntry the highest entry id that may be served from this range, for the same reason
  */

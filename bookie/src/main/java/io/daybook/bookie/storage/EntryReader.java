@@ -151,7 +151,7 @@ final class EntryReader {
     private @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last) {
         try {
             checkOpen();
-            ReadRange range = index.find(query.ledgerId(), query.first(), last, query.bytesMax());
+            ReadRange range = index.findScattered(query.ledgerId(), query.first(), last, query.bytesMax());
             return range == null ? null : UnverifiedRead.plan(query, last, range);
         } catch (BookieException.Damaged reportedByVerifiedRead) {
             return null;

@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLayout layout) {
     /** A smaller read is better served by a verified one, which can span files and sends no unwanted entries. */
     static final int BYTES_MIN = 128 << 10;
+    // Whole runs can fill a request only partly, as can the end of a file.
+    private static final int PLANNED_BYTES_MIN = BYTES_MIN / 4;
 
     /** Plans a read of the entries up to {@code last} from {@code range}, or returns null if it is not worthwhile. */
     static @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last, ReadRange range) {
@@ -44,7 +46,7 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
             next = ids.last() + 1;
         }
         boolean singleEntry = next == head.ids().first() + 1;
-        if (bytes < BYTES_MIN || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
+        if (bytes < PLANNED_BYTES_MIN || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
             return null;
         }
         return new UnverifiedRead(
@@ -70,21 +72,35 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
 
     /** Reads the ranges into memory, and then fails unless the file is still {@code listed}, and so was not reused. */
     Promise<UnverifiedRecords> read(DiskFile opened, ByteBufAllocator buffers, BooleanSupplier listed) {
-        long from = ranges.get(0).position();
-        int length = (int) (ranges.get(ranges.size() - 1).end() - from);
+        List<FileRanges.Range> spans = FileRanges.spans(ranges);
+        int length = spans.stream().mapToInt(FileRanges.Range::length).sum();
         ByteBuf bytes = buffers.buffer(length);
-        return opened.read(from, length, bytes)
-                .thenApply(read -> {
-                    if (read < length || !listed.getAsBoolean()) {
+        Promise<Integer> reading =
+                opened.read(spans.get(0).position(), spans.get(0).length(), bytes);
+        for (FileRanges.Range span : spans.subList(1, spans.size())) {
+            reading = reading.thenCompose(previous -> opened.read(span.position(), span.length(), bytes));
+        }
+        return reading.thenApply(last -> {
+                    if (bytes.readableBytes() < length || !listed.getAsBoolean()) {
                         throw new BookieException.Damaged(opened.path() + " is truncated or deleted", null);
                     }
-                    CompositeByteBuf records = buffers.compositeBuffer(ranges.size());
-                    for (FileRanges.Range range : ranges) {
-                        records.addComponent(
-                                true, bytes.retainedSlice((int) (range.position() - from), range.length()));
-                    }
-                    return new UnverifiedRecords(count, layout, records, null);
+                    return new UnverifiedRecords(count, layout, withoutGaps(spans, bytes, buffers), null);
                 })
                 .whenComplete((records, failure) -> bytes.release());
+    }
+
+    /** Returns the ranges within {@code bytes}, which holds their spans one after another. Borrows {@code bytes}. */
+    private ByteBuf withoutGaps(List<FileRanges.Range> spans, ByteBuf bytes, ByteBufAllocator buffers) {
+        CompositeByteBuf records = buffers.compositeBuffer(Math.max(2, ranges.size()));
+        int span = 0;
+        int spanIndex = 0;
+        for (FileRanges.Range range : ranges) {
+            if (range.position() >= spans.get(span).end()) {
+                spanIndex += spans.get(span++).length();
+            }
+            int index = spanIndex + (int) (range.position() - spans.get(span).position());
+            records.addComponent(true, bytes.retainedSlice(index, range.length()));
+        }
+        return records;
     }
 }

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.DiskFile;
+import io.daybook.base.seam.FileRanges;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -186,6 +187,17 @@ final class InterceptedDisk implements Disk {
             }
             heldRead = owner.adopt(gate).thenCompose(open -> file.read(position, length, into));
             return heldRead;
+        }
+
+        @Override
+        public boolean canLend() {
+            return true;
+        }
+
+        /** A simulated file has no channel, so the ranges cannot be sent. */
+        @Override
+        public Promise<FileRanges> lend(List<FileRanges.Range> ranges) {
+            return owner.completed(new FileRanges(null, ranges, () -> {}));
         }
 
         @Override

@@ -81,6 +81,21 @@ final class SpareFilesTest {
     }
 
     @Test
+    void neverOverwritesFileThatWasLentToAConnection() {
+        for (int entry = 0; entry < 400; entry += 4) {
+            bookie.lendFile(1, entry);
+        }
+        assertThat(bookie.lendFile(1, 200)).isTrue();
+
+        bookie.collect(1);
+
+        assertThat(bookie.adoptedFiles()).isEmpty();
+        assertThat(bookie.spareFiles())
+                .as("at most a last file that was too short to lend")
+                .hasSizeLessThan(2);
+    }
+
+    @Test
     void repeatsReadOfFileThatWasReusedMeanwhile() {
         // Compaction moves these entries out of a file that is otherwise obsolete.
         long kept = bookie.nextLedgerOnSameLoop(1);

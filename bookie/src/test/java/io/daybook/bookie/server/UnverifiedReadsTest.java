@@ -65,6 +65,21 @@ final class UnverifiedReadsTest {
     }
 
     @Test
+    void joinsAdoptedRunsThatAreFarApart() {
+        bookie.start();
+        long neighbor = bookie.nextLedgerOnSameLoop(1);
+        write(1, 900);
+        bookie.flush();
+        for (int i = 0; i < 40; i++) {
+            write(1, 12);
+            write(neighbor, 30);
+        }
+        bookie.flush();
+
+        assertThat(bookie.checkUnverifiedRead(1, 1_200)).isNotNull().matches(RunLayout::journal);
+    }
+
+    @Test
     void declinesForMissingEntriesAndDeletedLedgers() {
         bookie.start();
         write(1, 200);

@@ -103,6 +103,12 @@ public class IndexLookupBenchmark {
     }
 
     @Benchmark
+    public Object findScattered() {
+        return Objects.requireNonNull(index.findScattered(
+                random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), Long.MAX_VALUE, 1 << 20));
+    }
+
+    @Benchmark
     public Object findRange() {
         return Objects.requireNonNull(index.find(
                 random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), Long.MAX_VALUE, 1 << 20));
