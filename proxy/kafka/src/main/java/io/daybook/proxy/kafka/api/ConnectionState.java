@@ -21,6 +21,11 @@ public final class ConnectionState implements AutoCloseable {
     public interface Attachment {
         /** Releases what this part holds. */
         void close();
+
+        /** Returns whether the client should lose this connection, which makes it refresh its metadata. */
+        default boolean isOutdated() {
+            return false;
+        }
     }
 
     /** Creates the empty state of a connection that runs on {@code executor}. */
@@ -66,6 +71,11 @@ public final class ConnectionState implements AutoCloseable {
     /** Returns the attachment of a type, which is created at its first use. */
     public <T extends Attachment> T attachment(Class<T> type, Supplier<T> factory) {
         return type.cast(attachments.computeIfAbsent(type, absent -> factory.get()));
+    }
+
+    /** Returns whether an attachment {@linkplain Attachment#isOutdated is outdated}. */
+    public boolean isOutdated() {
+        return attachments.values().stream().anyMatch(Attachment::isOutdated);
     }
 
     @Override

@@ -139,6 +139,15 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         }
     }
 
+    /**
+     * A consumer that waits for a hung read replica sends no other request, so it would not learn that the proxy has
+     * been evicted.
+     */
+    @Override
+    public boolean isOutdated() {
+        return redirects.hasSentToAny(replica -> !components.streams().isBroker(replica));
+    }
+
     private void onChange() {
         if (current != null) {
             current.checkSoon();

@@ -87,6 +87,11 @@ final class PartitionStreams {
                 : brokers.readReplica(partition, topic.settings().replicationFactor(), rack);
     }
 
+    /** Returns whether {@code node} is still registered. */
+    boolean isBroker(Node node) {
+        return brokers.all().contains(node);
+    }
+
     /** See {@link ReadOperations#describe}. */
     CompletableFuture<StreamInfo> describe(LogStream stream) {
         return reads.describe(stream);

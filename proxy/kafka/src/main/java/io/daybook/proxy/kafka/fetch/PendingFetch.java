@@ -271,7 +271,7 @@ final class PendingFetch {
     private boolean redirectToRack(Slot slot, Topic topic) {
         Topic.Partition partition = topic.partitions().get(slot.target.index());
         Optional<Node> replica = components.streams().readReplica(topic, partition, message.rackId());
-        if (replica.isEmpty() || !redirects.tryRedirect(slot.target, slot.offset, clock.nanos())) {
+        if (replica.isEmpty() || !redirects.tryRedirect(slot.target, slot.offset, replica.get(), clock.nanos())) {
             return false;
         }
         readers.discard(slot.target);

@@ -1,8 +1,12 @@
 package io.daybook.proxy.kafka.fetch;
 
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.apache.kafka.common.Node;
 
 /**
  * Limits how often the consumer of one connection is sent to a proxy in its own rack (KIP-392).
@@ -23,12 +27,13 @@ final class RackRedirects {
 
     // The latest redirect of each partition, oldest first.
     private final Map<FetchTarget, Redirect> latest = new LinkedHashMap<>();
+    private final Set<Node> replicas = new HashSet<>();
 
     /** @param backoffNanos how long after {@code sentNanos} the next redirect is due; 0 until the consumer returns */
     private record Redirect(long offset, long sentNanos, long backoffNanos) {}
 
     /** Returns whether a fetch at {@code offset} may be redirected, and if so records that it is. */
-    boolean tryRedirect(FetchTarget target, long offset, long nowNanos) {
+    boolean tryRedirect(FetchTarget target, long offset, Node replica, long nowNanos) {
         forgetOld(nowNanos);
         Redirect last = latest.get(target);
         if (last != null) {
@@ -45,7 +50,13 @@ final class RackRedirects {
             latest.remove(target);
         }
         latest.put(target, new Redirect(offset, nowNanos, 0));
+        replicas.add(replica);
         return true;
+    }
+
+    /** Returns whether the consumer has ever been sent to a proxy that matches {@code condition}. */
+    boolean hasSentToAny(Predicate<Node> condition) {
+        return replicas.stream().anyMatch(condition);
     }
 
     private void forgetOld(long nowNanos) {

@@ -520,7 +520,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         } else if (incompleteSinceNanos != null
                 && now - incompleteSinceNanos >= ServiceLimits.REQUEST_TIMEOUT.toNanos()) {
             abort(timeout("send the whole request", ServiceLimits.REQUEST_TIMEOUT));
-        } else if (isIdle() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) {
+        } else if ((isIdle() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) || state.isOutdated()) {
             finish(null);
         }
     }

@@ -13,6 +13,7 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.server.KafkaNodeIds;
 import io.daybook.proxy.server.ProxyProcess;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -113,6 +114,29 @@ final class FetchFromFollowerTest {
             // A consumer that returns without progress could not use the other proxy.
             assertThat(offsets(leader.fetch(request).get(0))).containsExactly(0L);
             assertThat(offsets(follower.fetch(request).get(0))).containsExactly(0L);
+        }
+    }
+
+    @Test
+    void disconnectsARedirectedConsumerWhenItsReadReplicaLeaves() throws Exception {
+        TopicPartitionInfo partition = describe().partitions().get(0);
+        Node other = partition.replicas().get(1);
+        try (WireClient leader = new WireClient(byZone.get(partition.leader().rack()))) {
+            assertThat(leader.fetch(fetchOf(TOPIC, 0).setRackId(other.rack()))
+                            .get(0)
+                            .preferredReadReplica())
+                    .isEqualTo(other.id());
+
+            proxies.stop(byZone.get(other.rack()));
+
+            await().until(() -> {
+                try {
+                    leader.listOffset(TOPIC, -1);
+                    return false;
+                } catch (IOException disconnected) {
+                    return true;
+                }
+            });
         }
     }
 
