@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The stored state of one ledger of {@link SimLedgers}, and its readers. */
 final class SimLedger {
@@ -35,6 +37,9 @@ final class SimLedger {
     private long confirmed = -1;
     private boolean deleted;
     boolean throwsOnRead;
+
+    @Nullable
+    LongFunction<CompletableFuture<?>> batchReadGate;
 
     SimLedger(ServiceCalls calls, AtomicInteger openReaders, LedgerId id, LedgerOptions options) {
         this.calls = calls;
@@ -189,7 +194,8 @@ final class SimLedger {
                 return read(first, first);
             }
             long last = Math.min(confirmed, first + calls.random().between(1, countMax) - 1);
-            return read(first, last);
+            LongFunction<CompletableFuture<?>> gate = batchReadGate;
+            return gate == null ? read(first, last) : gate.apply(bytesMax).thenCompose(open -> read(first, last));
         }
 
         @Override

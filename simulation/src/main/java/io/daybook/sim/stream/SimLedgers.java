@@ -33,6 +33,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
@@ -129,6 +130,11 @@ final class SimLedgers {
     /** Makes the next append to {@code ledger} return a wrong entry id, which violates an invariant. */
     void skipEntryId(long ledger) {
         existingHandle(ledger).pushed++;
+    }
+
+    /** Makes each batch read of {@code ledger} wait for the future that {@code gate} returns for its size limit. */
+    void gateBatchReads(long ledger, LongFunction<CompletableFuture<?>> gate) {
+        existingLedger(ledger).batchReadGate = gate;
     }
 
     /** Makes reads of {@code ledger} throw an unexpected exception. */

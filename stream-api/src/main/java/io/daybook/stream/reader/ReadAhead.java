@@ -1,8 +1,10 @@
 package io.daybook.stream.reader;
 
 import io.daybook.base.error.Check;
+import io.daybook.base.exec.ConcurrencyLimit;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StoredBatch;
@@ -11,6 +13,7 @@ import io.daybook.stream.memory.ClientMemory;
 import io.daybook.stream.memory.ReaderAccount;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.SparseBatchBuilder;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Prefetches batches for one reader and hands out their records. The buffer is limited in bytes and in batches, and the
  * next fetch starts when a quarter of it is free. A batch is decoded only when the consumer reaches it, because it is
  * smaller in encoded form.
+ *
+ * <p>The buffer starts small and grows as the consumer takes batches, so a reader that wants few records fetches few.
+ * The large fetches of all readers of a client take turns. They would otherwise queue in the connections and at the
+ * bookies, in front of every append and small read.
  *
  * <p>The client's memory budget limits the buffer further. A reader without space fetches only for a waiting read,
  * decodes only a part of a batch, and discards the rest, which it fetches again later.
@@ -34,6 +41,15 @@ final class ReadAhead {
 
     // A slow read is also sent to the other replicas, and each of them responds.
     private static final int RESPONSES_PER_FETCH = 3;
+    // The initial size of the buffer, and the largest fetch that needs no turn.
+    private static final long SMALL_FETCH_BYTES = 32 << 10;
+    // Each step of growth costs a round trip.
+    private static final int WINDOW_PER_CONSUMED_BYTE = 16;
+    // One response is processed while the next is on its way.
+    private static final int LARGE_FETCHES_PER_LOOP = 2;
+    // A fetch that takes longer is waiting for a disk or a distant server, and must not hold up the others.
+    private static final Duration FETCH_HOLD_MAX = Duration.ofMillis(50);
+    private static final Duration FETCH_WAIT_MAX = Duration.ofSeconds(2);
 
     private final ReaderConfig config;
     private final Loop loop;
@@ -41,6 +57,7 @@ final class ReadAhead {
     private final Set<Gap.Reason> skipped;
     private final ReaderMetrics metrics;
     private final ReaderAccount account;
+    private final ConcurrencyLimit largeFetches;
     private final LentBatches lent = new LentBatches();
 
     private @Nullable SegmentCursor cursor;
@@ -102,8 +119,10 @@ final class ReadAhead {
             long offset,
             Set<Gap.Reason> skipped,
             ReaderMetrics metrics,
-            ReaderAccount account) {
+            ReaderAccount account,
+            ConcurrencyLimit largeFetches) {
         this.account = account;
+        this.largeFetches = largeFetches;
         this.metrics = metrics;
         this.skipped = skipped;
         this.config = config;
@@ -111,6 +130,11 @@ final class ReadAhead {
         this.listener = listener;
         this.position = offset;
         this.offset = offset;
+    }
+
+    /** Returns the limit that the readers of a client with {@code loops} loops share. */
+    static ConcurrencyLimit newFetchLimit(int loops) {
+        return new ConcurrencyLimit(LARGE_FETCHES_PER_LOOP * loops, FETCH_HOLD_MAX, FETCH_WAIT_MAX);
     }
 
     /** A buffered batch, with the cursor and the first entry of the fetch that returned it. */
@@ -169,10 +193,15 @@ final class ReadAhead {
         }
         long allowance = account.allowance();
         // Fetch once a quarter is free, so that fetching overlaps with consuming, and no fetch is tiny.
-        long fetchBytes = Math.max(1, Math.min(config.readAheadSize().bytes(), allowance / 2) / QUARTERS);
+        long window = window();
+        long fetchBytes = Math.max(
+                1,
+                Math.min(
+                        Math.max(SMALL_FETCH_BYTES, window / QUARTERS),
+                        Math.min(config.readAheadSize().bytes(), allowance / 2) / QUARTERS));
         int fetchEntries = Math.max(1, config.readAheadEntries() / QUARTERS);
-        boolean hasSpace = config.readAheadSize().bytes() - bufferedBytes >= fetchBytes
-                && config.readAheadEntries() - batches.size() >= fetchEntries;
+        boolean hasSpace =
+                window - bufferedBytes >= fetchBytes && config.readAheadEntries() - batches.size() >= fetchEntries;
         if (!hasSpace && !batches.isEmpty()) {
             return;
         }
@@ -187,7 +216,7 @@ final class ReadAhead {
         fetching = true;
         reservedBytes = from.isAtTail() ? 0 : RESPONSES_PER_FETCH * fetchBytes;
         long entry = from.nextEntry();
-        Futures.whenDone(from.fetch(fetchEntries, fetchBytes, config.pollTimeout()), loop, (chunk, failure) -> {
+        Futures.whenDone(fetch(from, fetchEntries, fetchBytes), loop, (chunk, failure) -> {
             if (from != cursor) {
                 // The cursor was replaced while the fetch was in flight.
                 if (chunk != null) {
@@ -236,6 +265,24 @@ final class ReadAhead {
                 fill();
             }
         });
+    }
+
+    /** Returns how many bytes may be buffered now. */
+    private long window() {
+        long consumed = fetchedBytes - bufferedBytes;
+        return Math.min(
+                config.readAheadSize().bytes(), Math.max(SMALL_FETCH_BYTES, WINDOW_PER_CONSUMED_BYTE * consumed));
+    }
+
+    private Promise<SegmentCursor.Chunk> fetch(SegmentCursor from, int entries, long bytes) {
+        if (bytes <= SMALL_FETCH_BYTES || from.isNearTail()) {
+            return from.fetch(entries, bytes, config.pollTimeout());
+        }
+        return largeFetches
+                .newTicket(loop)
+                .run(() -> from == cursor
+                        ? from.fetch(entries, bytes, config.pollTimeout())
+                        : loop.completed(new SegmentCursor.Chunk(List.of(), false)));
     }
 
     /** Returns the size of a fetch that fills a small buffer at once, or 0 until the reader has proved to read far. */

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the reader's loop. At most one {@link #fetch} may be in flight.
  */
 final class SegmentCursor implements AutoCloseable {
+    private static final int NEAR_TAIL_ENTRIES = 4;
+
     private final StreamId stream;
     private final SegmentSource reader;
     private final Loop loop;
@@ -237,6 +239,11 @@ final class SegmentCursor implements AutoCloseable {
     /** Returns whether the next fetch has to wait for a new entry. */
     boolean isAtTail() {
         return nextEntry > lastEntry();
+    }
+
+    /** Returns whether so few entries remain that the reader is following the writer, and not catching up. */
+    boolean isNearTail() {
+        return lastEntry() - nextEntry < NEAR_TAIL_ENTRIES;
     }
 
     private long lastEntry() {

@@ -2,6 +2,7 @@ package io.daybook.stream.reader;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Bugs;
+import io.daybook.base.exec.ConcurrencyLimit;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -48,6 +49,7 @@ public final class StreamReaders {
     private final MetricsByLoop<ReaderMetrics> metrics;
     private final ClientMemory memory = ClientMemory.ofHeap();
     private final SeenTails seenTails = new SeenTails();
+    private final ConcurrencyLimit largeFetches;
 
     /** Creates a factory whose readers run on {@code loops}, which must be the loops of {@code ledgers}. */
     public StreamReaders(StreamMetadataStore store, LedgerClient ledgers, ReaderConfig config, Loops loops) {
@@ -86,6 +88,7 @@ public final class StreamReaders {
         this.config = config;
         this.loops = loops;
         this.knownTail = knownTail;
+        this.largeFetches = ReadAhead.newFetchLimit(loops.all().size());
         this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(registry.get()));
     }
 
@@ -316,6 +319,7 @@ public final class StreamReaders {
                 loop,
                 metrics.of(loops.of(stream.value())),
                 memory.newReader(),
+                largeFetches,
                 seenTails);
         loop.onFailure(bug -> {
             StreamException error = internalError(stream, bug);

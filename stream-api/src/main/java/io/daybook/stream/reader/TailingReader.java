@@ -1,5 +1,6 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.exec.ConcurrencyLimit;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -112,6 +113,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             Loop loop,
             ReaderMetrics metrics,
             ReaderAccount account,
+            ConcurrencyLimit largeFetches,
             SeenTails seenTails) {
         this.stream = stream;
         this.head = metadata.head();
@@ -129,7 +131,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.seenTail.accumulateAndGet(offset, Math::max);
         this.history = new ReadHistory(metadata);
         this.deletedLedgers = new DeletedLedgers(metadataHandle, loop, config.stallCheck());
-        this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics, account);
+        this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics, account, largeFetches);
         this.follower = new MetadataFollower(metadataHandle, loop, config.stallCheck(), metadata, this);
         this.progressNanos = loop.clock().nanos();
         this.delivery = Delivery.none(new PositionToken(stream, offset, 0, 0));
