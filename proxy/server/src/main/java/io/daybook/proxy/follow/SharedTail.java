@@ -275,7 +275,7 @@ final class SharedTail {
     @Nullable
     Records take(long offset, int maxRecords, long maxBytes) {
         Iterator<Chunk> newestFirst = chunks.descendingIterator();
-        ArrayDeque<Chunk> unread = new ArrayDeque<>();
+        ArrayDeque<Chunk> unread = new ArrayDeque<>(1);
         while (newestFirst.hasNext()) {
             Chunk chunk = newestFirst.next();
             boolean endsAfterOffset = offset < chunk.next();

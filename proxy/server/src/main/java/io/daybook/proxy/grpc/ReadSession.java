@@ -6,7 +6,6 @@ import io.daybook.proxy.proto.ReadResponse;
 import io.daybook.proxy.service.LiveReader;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.StreamRef;
-import io.daybook.proxy.transport.PageQueue;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
 import io.daybook.stream.StreamException;
@@ -79,7 +78,7 @@ final class ReadSession {
             } else {
                 unsent = null;
                 memory.reservation().release();
-                whenDone(reader.next().thenCompose(this::admit), this::onPage);
+                whenDone(reader.next(), this::onPage);
             }
         }
     }
@@ -98,11 +97,6 @@ final class ReadSession {
             memory.reservation().resize(response.getSerializedSize());
         }
         client.onNext(response);
-    }
-
-    private CompletableFuture<Page> admit(Page page) {
-        return PageQueue.admit(
-                page, memory.reservation().bytes(), call.context().eventLoop().withoutContext());
     }
 
     private <T> void whenDone(CompletableFuture<T> future, Consumer<T> action) {

@@ -1,13 +1,16 @@
 package io.daybook.proxy.http;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.daybook.proxy.http.ResumePoint.IdFormat;
 import io.daybook.proxy.service.Page;
+import io.daybook.proxy.transport.ResponseBody;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
-import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -30,6 +33,7 @@ final class EventEncoder {
 
     private final StreamId stream;
     private final IdFormat format;
+    private final String afterRecordOffset;
     private long next;
     private boolean idSent;
 
@@ -38,6 +42,7 @@ final class EventEncoder {
         this.stream = stream;
         this.next = next;
         this.format = format;
+        this.afterRecordOffset = (format == IdFormat.FULL ? "@" + stream : "") + "\ndata: ";
     }
 
     /** Returns a block that tells the client where to resume if the connection breaks before the next record. */
@@ -62,29 +67,35 @@ final class EventEncoder {
     }
 
     /** Returns the events of a page, or a heartbeat if it has none. */
-    byte[] page(Page page) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (Gap gap : page.records().gaps()) {
+    ResponseBody page(Page page, long expectedBytes) {
+        ResponseBody body = new ResponseBody(expectedBytes);
+        JsonBytes.writeTo(body, out -> write(page.records(), out));
+        return body;
+    }
+
+    private void write(Records records, JsonGenerator out) throws IOException {
+        for (Gap gap : records.gaps()) {
             next = gap.to();
-            out.writeBytes(utf8(idField() + "event: gap\ndata: {\"from\":" + gap.from() + ",\"to\":" + gap.to()
-                    + ",\"reason\":\"" + gap.reason() + "\"}\n\n"));
+            out.writeRaw(idField() + "event: gap\ndata: {\"from\":" + gap.from() + ",\"to\":" + gap.to()
+                    + ",\"reason\":\"" + gap.reason() + "\"}\n\n");
         }
-        for (ReadRecord record : page.records()) {
+        for (ReadRecord record : records) {
             next = record.offset() + 1;
-            out.writeBytes(utf8("id: " + record.offset() + (format == IdFormat.FULL ? "@" + stream : "") + "\ndata: "));
-            out.writeBytes(RecordJson.toBytes(record));
-            out.writeBytes(utf8(format == IdFormat.OFFSET_THEN_FULL ? "\n\n" + positionEvent() : "\n\n"));
+            out.writeRaw("id: ");
+            out.writeNumber(record.offset());
+            out.writeRaw(afterRecordOffset);
+            RecordJson.write(out, record);
+            out.writeRaw(format == IdFormat.OFFSET_THEN_FULL ? "\n\n" + positionEvent() : "\n\n");
         }
-        if (out.size() == 0) {
-            out.writeBytes(utf8(idSent ? ":\n\n" : positionBlock()));
+        if (records.gaps().isEmpty() && records.records().isEmpty()) {
+            out.writeRaw(idSent ? ":\n\n" : positionBlock());
         } else if (!idSent && format != IdFormat.OFFSET) {
-            out.writeBytes(utf8(retryField() + "\n"));
+            out.writeRaw(retryField() + "\n");
         }
         idSent = true;
-        if (page.records().endOfStream()) {
-            out.writeBytes(utf8("event: end\ndata: {}\n\n"));
+        if (records.endOfStream()) {
+            out.writeRaw("event: end\ndata: {}\n\n");
         }
-        return out.toByteArray();
     }
 
     /** Returns the last events of a response that cannot continue. */

@@ -17,7 +17,7 @@ import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.CloseDelimitedResponse;
-import io.daybook.proxy.transport.PageQueue;
+import io.daybook.proxy.transport.ResponseBody;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.proxy.transport.StalledClients;
 import io.daybook.proxy.transport.WriteTracker;
@@ -152,22 +152,22 @@ final class EventStream {
                 .set(ApiHeaders.STREAM_ID, reader.position().stream().toString())
                 .build());
         // A reconnecting client already knows its position, so it needs no position event.
-        send(resume.reconnects() ? new byte[0] : encoder.position(), false);
+        send(ResponseBody.of(resume.reconnects() ? new byte[0] : encoder.position()), false);
         return writes.track(out);
     }
 
     private void sendPage(Page page) {
         if (out.isOpen()) {
-            send(encoder.page(page), reader.isFinished());
+            send(encoder.page(page, memory.reservation().bytes()), reader.isFinished());
         }
     }
 
-    private void send(byte[] events, boolean last) {
+    private void send(ResponseBody events, boolean last) {
         if (!out.isOpen()) {
             return;
         }
-        Responses.startSending(context, memory, events.length);
-        for (HttpData slice : Responses.slices(events)) {
+        Responses.startSending(context, memory, events.size());
+        for (HttpData slice : events.slices()) {
             if (!out.tryWrite(slice)) {
                 return;
             }
@@ -197,13 +197,11 @@ final class EventStream {
         outputConsumed = false;
         memory.reservation().release();
         reader.next()
-                .thenCompose(page -> PageQueue.admit(
-                        page, memory.reservation().bytes(), context.eventLoop().withoutContext()))
                 .thenAcceptAsync(this::sendPage, context.eventLoop())
                 .whenCompleteAsync(
                         (sent, failure) -> {
                             if (failure != null && out.isOpen()) {
-                                send(encoder.failure(translate(Futures.cause(failure))), true);
+                                send(ResponseBody.of(encoder.failure(translate(Futures.cause(failure)))), true);
                             }
                         },
                         context.eventLoop());

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 
 /** Writes JSON in UTF-8, without line breaks inside a value. */
@@ -24,13 +25,18 @@ final class JsonBytes {
     /** Returns the JSON that {@code writer} produces. */
     static byte[] toBytes(ValueWriter writer) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        writeTo(bytes, writer);
+        return bytes.toByteArray();
+    }
+
+    /** Appends the JSON that {@code writer} produces to a stream in memory. */
+    static void writeTo(OutputStream bytes, ValueWriter writer) {
         try (JsonGenerator out = FACTORY.createGenerator(bytes)) {
             out.setRootValueSeparator(null);
             writer.write(out);
         } catch (IOException impossible) {
             throw new UncheckedIOException("writing to memory failed", impossible);
         }
-        return bytes.toByteArray();
     }
 
     /**
@@ -48,6 +54,14 @@ final class JsonBytes {
         out.writeNumberField(name, value);
         if (value > JAVASCRIPT_SAFE_MAX) {
             out.writeStringField(name + EXACT_SUFFIX, Long.toString(value));
+        }
+    }
+
+    /** Writes a field as {@link #writeLong} does, after other fields of an object that {@code out} has not started. */
+    static void appendLong(JsonGenerator out, String name, long value) throws IOException {
+        out.writeRaw(",\"" + name + "\":" + value);
+        if (value > JAVASCRIPT_SAFE_MAX) {
+            out.writeRaw(",\"" + name + EXACT_SUFFIX + "\":\"" + value + '"');
         }
     }
 }

@@ -17,6 +17,9 @@ record MediaRange(String type, Map<String, String> parameters) {
 
     static MediaRange parse(String text) {
         List<String> parts = split(text.toLowerCase(Locale.ROOT), ';');
+        if (parts.size() == 1) {
+            return new MediaRange(parts.get(0), Map.of());
+        }
         Map<String, String> parameters = new HashMap<>();
         for (String part : parts.subList(1, parts.size())) {
             int equals = part.indexOf('=');
@@ -31,16 +34,20 @@ record MediaRange(String type, Map<String, String> parameters) {
 
     /** Parses the comma-separated elements of all {@code lines} of a header, skipping empty ones. */
     static List<MediaRange> parseAll(List<String> lines) {
-        return lines.stream()
-                .flatMap(line -> split(line, ',').stream())
-                .filter(element -> !element.isEmpty())
-                .map(MediaRange::parse)
-                .toList();
+        List<MediaRange> ranges = new ArrayList<>(1);
+        for (String line : lines) {
+            for (String element : split(line, ',')) {
+                if (!element.isEmpty()) {
+                    ranges.add(parse(element));
+                }
+            }
+        }
+        return ranges;
     }
 
     /** Splits at each separator outside a quoted string, and strips the parts. */
     private static List<String> split(String text, char separator) {
-        List<String> parts = new ArrayList<>();
+        List<String> parts = new ArrayList<>(2);
         boolean quoted = false;
         boolean escaped = false;
         int start = 0;

@@ -1,18 +1,30 @@
 package io.daybook.proxy.http;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Page;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.transport.ResponseBody;
 import io.daybook.stream.ReadRecord;
-import java.nio.ByteBuffer;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Renders a page of records as JSON, NDJSON or text. In every format, the headers say where to continue. */
 final class PageFormat {
     private static final MediaType NDJSON = MediaType.parse(MediaTypes.NDJSON);
+    private static final byte[] JSON_START = "{\"records\":[".getBytes(StandardCharsets.UTF_8);
+    // The content that is encoded in one turn, which takes about a millisecond.
+    private static final int STEP_BYTES = ServiceLimits.LIVE_PAGE_BYTES_MAX;
+    // Encoding the fields around a record takes about as long as this much content.
+    private static final int RECORD_OVERHEAD_BYTES = 64;
 
     private PageFormat() {}
 
@@ -57,49 +69,66 @@ final class PageFormat {
         return url.toString();
     }
 
-    static byte[] body(String type, Page page) {
-        return switch (type) {
-            case MediaTypes.TEXT -> text(page);
-            case MediaTypes.NDJSON -> ndjson(page);
-            default -> json(page);
-        };
-    }
-
-    private static byte[] json(Page page) {
-        return JsonBytes.toLine(out -> {
-            out.writeStartObject();
-            out.writeArrayFieldStart("records");
-            for (ReadRecord record : page.records()) {
-                RecordJson.write(out, record);
-            }
-            out.writeEndArray();
-            JsonBytes.writeLong(out, "next", page.next());
-            JsonBytes.writeLong(out, "tail", page.tail());
-            if (page.records().endOfStream()) {
-                out.writeBooleanField("endOfStream", true);
-            }
-            out.writeEndObject();
-        });
-    }
-
-    private static byte[] ndjson(Page page) {
-        return JsonBytes.toBytes(out -> {
-            for (ReadRecord record : page.records()) {
-                RecordJson.write(out, record);
-                out.writeRaw('\n');
-            }
-        });
-    }
-
-    private static byte[] text(Page page) {
-        int size = 0;
-        for (ReadRecord record : page.records()) {
-            size += record.value().length + 1;
+    /** Encodes a page. Each step after the first waits for a turn, so that the thread serves other clients between. */
+    static CompletableFuture<ResponseBody> body(String type, Page page, ResponseMemory memory) {
+        ResponseBody body = new ResponseBody(memory.reservation().bytes());
+        if (isJson(type)) {
+            body.write(JSON_START);
         }
-        ByteBuffer lines = ByteBuffer.allocate(size);
-        for (ReadRecord record : page.records()) {
-            lines.put(record.value()).put((byte) '\n');
+        return encodeFrom(0, type, page, body, memory);
+    }
+
+    private static boolean isJson(String type) {
+        return !type.equals(MediaTypes.TEXT) && !type.equals(MediaTypes.NDJSON);
+    }
+
+    private static CompletableFuture<ResponseBody> encodeFrom(
+            int first, String type, Page page, ResponseBody body, ResponseMemory memory) {
+        List<ReadRecord> records = page.records().records();
+        int end = first;
+        for (long bytes = 0; end < records.size() && bytes < STEP_BYTES; end++) {
+            bytes += records.get(end).content().contentBytes() + RECORD_OVERHEAD_BYTES;
         }
-        return lines.array();
+        List<ReadRecord> step = records.subList(first, end);
+        boolean last = end == records.size();
+        switch (type) {
+            case MediaTypes.TEXT -> text(step, body);
+            case MediaTypes.NDJSON -> JsonBytes.writeTo(body, out -> ndjson(step, out));
+            default -> JsonBytes.writeTo(body, out -> json(step, first == 0, last ? page : null, out));
+        }
+        return last
+                ? CompletableFuture.completedFuture(body)
+                : memory.inTurn(end).thenCompose(next -> encodeFrom(next, type, page, body, memory));
+    }
+
+    /** @param ending the page, if these are its last records */
+    private static void json(List<ReadRecord> records, boolean starting, @Nullable Page ending, JsonGenerator out)
+            throws IOException {
+        for (int i = 0; i < records.size(); i++) {
+            if (i > 0 || !starting) {
+                out.writeRaw(',');
+            }
+            RecordJson.write(out, records.get(i));
+        }
+        if (ending != null) {
+            out.writeRaw(']');
+            JsonBytes.appendLong(out, "next", ending.next());
+            JsonBytes.appendLong(out, "tail", ending.tail());
+            out.writeRaw(ending.records().endOfStream() ? ",\"endOfStream\":true}\n" : "}\n");
+        }
+    }
+
+    private static void ndjson(List<ReadRecord> records, JsonGenerator out) throws IOException {
+        for (ReadRecord record : records) {
+            RecordJson.write(out, record);
+            out.writeRaw('\n');
+        }
+    }
+
+    private static void text(List<ReadRecord> records, ResponseBody body) {
+        for (ReadRecord record : records) {
+            body.write(record.value());
+            body.write('\n');
+        }
     }
 }

@@ -16,6 +16,7 @@ import io.daybook.proxy.service.PageQuery;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.transport.RequestMemory;
+import io.daybook.proxy.transport.ResponseBody;
 import io.daybook.proxy.transport.Responses;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Gap;
@@ -163,11 +164,9 @@ final class RecordHandlers {
         exchange.context().setRequestTimeout(TimeoutMode.SET_FROM_NOW, ServiceLimits.readTimeout(wait));
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, page, memory)
-                .thenApply(found -> Responses.of(
-                        exchange.context(),
-                        PageFormat.headers(exchange, found),
-                        PageFormat.body(exchange.responseType(), found),
-                        memory));
+                .thenCompose(found -> PageFormat.body(exchange.responseType(), found, memory)
+                        .thenApply(body ->
+                                Responses.of(exchange.context(), PageFormat.headers(exchange, found), body, memory)));
     }
 
     CompletableFuture<HttpResponse> readOne(Exchange exchange) {
@@ -218,7 +217,7 @@ final class RecordHandlers {
                 exchange.context(),
                 headers.contentType(raw ? MediaType.OCTET_STREAM : MediaType.JSON_UTF_8)
                         .build(),
-                raw ? record.value() : JsonBytes.toLine(out -> RecordJson.write(out, record)),
+                ResponseBody.of(raw ? record.value() : JsonBytes.toLine(out -> RecordJson.write(out, record))),
                 memory);
     }
 

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -79,9 +78,8 @@ public final class RecordJson {
         if (value == null) {
             out.writeNullField("value");
         } else {
-            String text = Utf8.decode(value);
-            if (text != null) {
-                out.writeStringField("text", text);
+            if (Utf8.isValid(value)) {
+                writeText(out, "text", value);
             }
             out.writeBinaryField("value", value);
         }
@@ -89,11 +87,20 @@ public final class RecordJson {
     }
 
     private static void writeTextOrBase64(JsonGenerator out, String name, byte[] bytes) throws IOException {
-        String text = Utf8.decode(bytes);
-        if (text == null) {
-            out.writeStringField(name + BASE64_SUFFIX, Base64.getEncoder().encodeToString(bytes));
+        if (Utf8.isValid(bytes)) {
+            writeText(out, name, bytes);
         } else {
-            out.writeStringField(name, text);
+            out.writeBinaryField(name + BASE64_SUFFIX, bytes);
+        }
+    }
+
+    private static void writeText(JsonGenerator out, String name, byte[] utf8) throws IOException {
+        out.writeFieldName(name);
+        if (Utf8.hasFourByteCharacter(utf8)) {
+            // Only this method escapes such a character as two surrogates.
+            out.writeString(new String(utf8, StandardCharsets.UTF_8));
+        } else {
+            out.writeUTF8String(utf8, 0, utf8.length);
         }
     }
 

@@ -60,10 +60,8 @@ final class RequestBody {
             throw new HttpProblem(
                     HttpStatus.BAD_REQUEST, "Content-Range is not supported in requests; send the whole body");
         }
-        List<MediaRange> declared = MediaRange.parseAll(headers.getAll(HttpHeaderNames.CONTENT_TYPE)).stream()
-                .distinct()
-                .toList();
-        if (declared.size() > 1) {
+        List<MediaRange> declared = MediaRange.parseAll(headers.getAll(HttpHeaderNames.CONTENT_TYPE));
+        if (declared.size() > 1 && Set.copyOf(declared).size() > 1) {
             throw new HttpProblem(HttpStatus.BAD_REQUEST, "the request has several content types; send one");
         }
         String type = mediaType(route, declared.isEmpty() ? "" : declared.get(0).type());
@@ -156,8 +154,10 @@ final class RequestBody {
 
     /** Returns whether {@code content} is blank, {@code {}} or {@code null}. */
     static boolean isEmpty(byte[] content) {
-        return content.length <= EMPTY_BODY_BYTES_MAX
-                && EMPTY_BODIES.contains(new String(content, StandardCharsets.ISO_8859_1).replaceAll("\\s", ""));
+        return content.length == 0
+                || (content.length <= EMPTY_BODY_BYTES_MAX
+                        && EMPTY_BODIES.contains(
+                                new String(content, StandardCharsets.ISO_8859_1).replaceAll("\\s", "")));
     }
 
     /** Detects UTF-16 and UTF-32 from the first bytes, which in JSON are a byte order mark or an ASCII character. */

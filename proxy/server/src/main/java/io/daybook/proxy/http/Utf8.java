@@ -1,5 +1,6 @@
 package io.daybook.proxy.http;
 
+import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,21 @@ final class Utf8 {
         } catch (CharacterCodingException invalid) {
             return null;
         }
+    }
+
+    /** Returns whether {@code bytes} are valid UTF-8, without decoding them. */
+    static boolean isValid(byte[] bytes) {
+        return UnsafeByteOperations.unsafeWrap(bytes).isValidUtf8();
+    }
+
+    /** Returns whether valid UTF-8 has a character outside the Basic Multilingual Plane. */
+    static boolean hasFourByteCharacter(byte[] bytes) {
+        for (byte b : bytes) {
+            if ((b & 0xF0) == 0xF0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns the length of the byte order mark at the start of {@code bytes}, or 0 if there is none. */

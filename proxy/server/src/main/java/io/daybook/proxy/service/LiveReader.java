@@ -1,6 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.follow.SharedTails;
+import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
@@ -25,6 +26,7 @@ public final class LiveReader implements AutoCloseable {
     // Bypasses the cache, which after an outage can be older than the metadata that the reader has used.
     private final Supplier<CompletableFuture<StreamInfo>> describeUncached;
     private final StreamReader reader;
+    private final ResponseMemory memory;
     private final int recordsMax;
     private final long bytesMax;
     // The limit for "until", which grows if compaction has replaced records of the read with later ones.
@@ -37,6 +39,7 @@ public final class LiveReader implements AutoCloseable {
             LogStream stream,
             Supplier<CompletableFuture<StreamInfo>> describeUncached,
             StreamReader reader,
+            ResponseMemory memory,
             int recordsMax,
             FollowQuery query,
             long tail) {
@@ -44,6 +47,7 @@ public final class LiveReader implements AutoCloseable {
         this.stream = stream;
         this.describeUncached = describeUncached;
         this.reader = reader;
+        this.memory = memory;
         this.recordsMax = recordsMax;
         long requested = query.until().orElse(Long.MAX_VALUE);
         this.until = query.toTail() ? Math.min(tail, requested) : requested;
@@ -99,6 +103,7 @@ public final class LiveReader implements AutoCloseable {
                                 ? includeNewerRecords().thenApply(extended -> page(records))
                                 : CompletableFuture.completedFuture(page(records));
                     })
+                    .thenCompose(memory::inTurn)
                     .exceptionallyCompose(failure -> CompletableFuture.failedFuture(Dispatcher.normalize(failure)));
         } catch (RejectedExecutionException shuttingDown) {
             return CompletableFuture.failedFuture(Dispatcher.normalize(shuttingDown));

@@ -173,7 +173,7 @@ final class PageReader {
         boolean light = demand.add(client, estimate);
         readerMemory.expedite(light);
         memory.reservation().expedite(light);
-        return (light || nearTail ? readPage(view, ServiceLimits.PAGE_BYTES_MAX) : replayPage(view))
+        return (light || nearTail ? readPageInTurn(view, ServiceLimits.PAGE_BYTES_MAX) : replayPage(view))
                 .whenComplete((page, failure) ->
                         demand.add(client, Math.max(0, memory.reservation().bytes() - estimate)));
     }
@@ -185,7 +185,13 @@ final class PageReader {
                 loop,
                 () -> ticket.run(() -> cleanup.isAbandoned()
                         ? CompletableFuture.<Page>failedFuture(new CancellationException())
-                        : readPage(view, replays.hasWaiters() ? CONTENDED_PAGE_BYTES : ServiceLimits.PAGE_BYTES_MAX)));
+                        : readPageInTurn(
+                                view, replays.hasWaiters() ? CONTENDED_PAGE_BYTES : ServiceLimits.PAGE_BYTES_MAX)));
+    }
+
+    /** A read of history keeps its permit until the page may be encoded, or pages would pile up in memory. */
+    private CompletableFuture<Page> readPageInTurn(View view, int bytesMax) {
+        return readPage(view, bytesMax).thenCompose(memory::inTurn);
     }
 
     /**
@@ -264,7 +270,8 @@ final class PageReader {
         cleanup.add(follower);
         return follower.next(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX, query.maxWait())
                 .thenApply(records -> new Page(stream.id(), records, follower.offset(), SharedTails.tail(follower)))
-                .whenComplete((page, failure) -> follower.close());
+                .whenComplete((page, failure) -> follower.close())
+                .thenCompose(memory::inTurn);
     }
 
     private CompletableFuture<Void> reserve(Reservation reservation, long bytes) {

@@ -100,6 +100,7 @@ public final class ReadOperations {
                                                 view.stream(),
                                                 () -> describeUncached(view.stream()),
                                                 reader,
+                                                memory,
                                                 limit,
                                                 query,
                                                 view.tail())

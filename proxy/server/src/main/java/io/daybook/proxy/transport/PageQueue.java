@@ -3,56 +3,96 @@ package io.daybook.proxy.transport;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a network thread encode one large page of a follower at a time, and serve its sockets and other tasks in between.
- * Otherwise every step of a small request would wait for one page of each follower that is catching up.
+ * Gives large pages turns to be encoded, in arrival order. A network thread serves its sockets before each turn, and
+ * only a few threads have a turn at the same time. If all were busy with pages, every step of a small request would wait
+ * for a page, and then for the operating system to schedule the next thread.
  *
  * <p>A page is queued after it has been read and leaves before it is written, so neither a slow bookie nor a slow client
- * holds up the queue. Each follower has at most one page in it.
+ * holds up the queue. Each reader has at most one page in it.
  *
- * <p>Thread safety: {@link #admit} may be called from any thread. Each network thread has its own instance.
+ * <p>Thread safety: thread-safe. It has a lock because the pages belong to different threads.
  */
-public final class PageQueue {
+final class PageQueue {
     static final long LARGE_PAGE_BYTES = 32 << 10;
 
-    private static final ThreadLocal<PageQueue> QUEUES = ThreadLocal.withInitial(PageQueue::new);
+    /** The queue of this process. Reading and writing the pages takes about as many processors as encoding them. */
+    static final PageQueue SHARED =
+            new PageQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
 
-    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
-    private boolean running;
+    private record Turn(EventExecutor thread, CompletableFuture<Boolean> begun) {}
 
-    private PageQueue() {}
+    private final ArrayDeque<Turn> waiting = new ArrayDeque<>();
+    private int free;
+
+    PageQueue(int concurrentTurns) {
+        this.free = concurrentTurns;
+    }
 
     /**
-     * Completes with {@code page} when it may be encoded: immediately if it is small, and otherwise on {@code thread}.
+     * Completes when a page may be encoded: immediately if it is small, and otherwise on {@code thread}.
      *
      * @param bytes the memory that is reserved for the page
      * @param thread the network thread that will encode the page, without a request context
      */
-    public static <T> CompletableFuture<T> admit(T page, long bytes, EventExecutor thread) {
+    CompletableFuture<?> awaitTurn(long bytes, EventExecutor thread) {
         if (bytes < LARGE_PAGE_BYTES) {
-            return CompletableFuture.completedFuture(page);
+            return CompletableFuture.completedFuture(true);
         }
-        CompletableFuture<T> admitted = new CompletableFuture<>();
-        thread.execute(() -> QUEUES.get().add(() -> admitted.complete(page), thread));
-        return admitted;
+        Turn turn = new Turn(thread, new CompletableFuture<>());
+        synchronized (this) {
+            if (free == 0) {
+                waiting.add(turn);
+                return turn.begun();
+            }
+            free--;
+        }
+        begin(turn);
+        return turn.begun();
     }
 
-    private void add(Runnable admission, EventExecutor thread) {
-        waiting.add(admission);
-        if (!running) {
-            admitNext(thread);
-        }
+    /** Returns the number of pages that wait for a turn. */
+    synchronized int waiting() {
+        return waiting.size();
     }
 
-    private void admitNext(EventExecutor thread) {
-        Runnable admission = waiting.poll();
-        running = admission != null;
-        if (admission != null) {
+    private void begin(Turn turn) {
+        try {
             // Unlike an ordinary task, a scheduled one runs only after the thread has polled its sockets.
-            var unused = thread.schedule(() -> admitNext(thread), 0, TimeUnit.NANOSECONDS);
-            admission.run();
+            turn.thread().schedule(() -> run(turn), 0, TimeUnit.NANOSECONDS).addListener(task -> {
+                if (!task.isSuccess()) {
+                    abandon(turn, task.cause());
+                }
+            });
+        } catch (RejectedExecutionException stopped) {
+            abandon(turn, stopped);
         }
+    }
+
+    /** Passes on the turn of a thread that has stopped. */
+    private void abandon(Turn turn, Throwable reason) {
+        turn.begun().completeExceptionally(reason);
+        end();
+    }
+
+    private void run(Turn turn) {
+        turn.begun().complete(true);
+        // The adapter may have queued a task that encodes the page.
+        turn.thread().execute(this::end);
+    }
+
+    private void end() {
+        Turn next;
+        synchronized (this) {
+            next = waiting.poll();
+            if (next == null) {
+                free++;
+                return;
+            }
+        }
+        begin(next);
     }
 }

@@ -6,6 +6,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultEventExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 final class PageQueueTest {
     private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final EventLoop thread = group.next();
+    private final PageQueue queue = new PageQueue(1);
     private final List<String> steps = new ArrayList<>();
 
     @AfterEach
@@ -34,14 +36,13 @@ final class PageQueueTest {
 
     @Test
     void doesNotQueueASmallPage() {
-        assertThat(PageQueue.admit("small", PageQueue.LARGE_PAGE_BYTES - 1, thread))
-                .isCompletedWithValue("small");
+        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES - 1, thread)).isCompleted();
     }
 
     @Test
     void continuesAfterACancelledPageAndAfterItWasEmpty() {
         onThread(() -> {
-            PageQueue.admit("cancelled", PageQueue.LARGE_PAGE_BYTES, thread).cancel(false);
+            queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, thread).cancel(false);
             return encode("a");
         });
         thread.schedule(() -> {}, 0, TimeUnit.NANOSECONDS).syncUninterruptibly();
@@ -50,8 +51,19 @@ final class PageQueueTest {
         assertThat(steps).containsExactly("a", "b");
     }
 
+    @Test
+    void passesOnTheTurnOfAThreadThatHasStopped() {
+        DefaultEventExecutor stopped = new DefaultEventExecutor();
+        stopped.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+
+        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, stopped)).isCompletedExceptionally();
+        onThread(() -> encode("a"));
+
+        assertThat(steps).containsExactly("a");
+    }
+
     private CompletableFuture<Void> encode(String page) {
-        return PageQueue.admit(page, PageQueue.LARGE_PAGE_BYTES, thread).thenAcceptAsync(steps::add, thread);
+        return queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, thread).thenRunAsync(() -> steps.add(page), thread);
     }
 
     private void onThread(Supplier<CompletableFuture<Void>> action) {
