@@ -402,7 +402,6 @@ public final class Replica<R extends @Nullable Object> implements AutoCloseable 
             state = State.LEADING;
             failures = 0;
             closeReader();
-            step(ReplicaStream.protect(elected, config), stored -> {});
             // The writer closes normally if its connection is closed, which the next load reports.
             step(elected.closed(), closed -> {
                 if (state == State.LEADING) {

@@ -6,7 +6,6 @@ import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidMode;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -61,7 +60,8 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
         return ifMissing(namespace.open(name), create)
                 .thenCompose(stream -> stream.describe()
                         .thenApply(
-                                info -> new ReplicaStream(stream, checked(info).config())));
+                                info -> new ReplicaStream(stream, checked(info).config())))
+                .thenCompose(ReplicaStream::protect);
     }
 
     /** Returns {@code info}, or throws Invalid if the stream is unsuitable for a replica. */
@@ -75,18 +75,25 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
         return info;
     }
 
-    /** Protects a writer's stream against a later retention or compaction, unless {@code config} already does. */
-    static CompletableFuture<Void> protect(StreamWriter writer, StreamConfig config) {
+    /**
+     * Protects the stream against a later retention or compaction. The replica also runs without that, because it needs
+     * no permission to configure streams, and the properties may have no space left.
+     */
+    private CompletableFuture<ReplicaStream> protect() {
         if (config.properties().containsKey(StreamConfig.KEEP_PROPERTY)) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(this);
         }
-        try {
-            config.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
-        } catch (IllegalArgumentException full) {
-            LOG.warn("stream {} is not protected against a retention: {}", writer.stream(), full.getMessage());
-            return CompletableFuture.completedFuture(null);
-        }
-        return writer.setProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
+        return stream.configure(current -> current.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP))
+                .handle((info, failure) -> {
+                    if (failure != null) {
+                        LOG.warn(
+                                "cannot set the property {}, which protects stream {} against a retention: {}",
+                                StreamConfig.KEEP_PROPERTY,
+                                stream.name(),
+                                Replica.unwrap(failure).getMessage());
+                    }
+                    return this;
+                });
     }
 
     private static StreamConfig suitable(StreamConfig config) {

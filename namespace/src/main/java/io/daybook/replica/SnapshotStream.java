@@ -43,9 +43,7 @@ record SnapshotStream(LogStream stream, StreamId log) {
             // succeeds, a later leader can only take the stream over afterwards, which fences this writer.
             CompletableFuture<?> stored = leader.barrier();
             // This fails instead of replacing the snapshot of another log.
-            stored = stored.thenCompose(leads -> stream.describe())
-                    .thenCompose(info -> findBefore(start, info.head())
-                            .thenCompose(own -> ReplicaStream.protect(writer, info.config())));
+            stored = stored.thenCompose(leads -> stream.describe()).thenCompose(info -> findBefore(start, info.head()));
             for (int i = 0; i <= parts.size(); i++) {
                 LogRecord record = i < parts.size()
                         ? LogRecord.of(parts.get(i)).withKey("part " + start)

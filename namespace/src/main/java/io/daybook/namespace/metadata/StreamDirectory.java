@@ -352,16 +352,15 @@ public final class StreamDirectory {
                     "whether stream %s has event times is fixed at its creation".formatted(name));
         }
         String reasonToKeep = next.properties().get(StreamConfig.KEEP_PROPERTY);
-        if (reasonToKeep != null && deletesRecords(next) && !deletesRecords(current)) {
+        boolean addsRetention = current.retention().equals(Retention.FOREVER)
+                && !next.retention().equals(Retention.FOREVER);
+        boolean addsCompaction =
+                !current.compaction().enabled() && next.compaction().enabled();
+        if (reasonToKeep != null && (addsRetention || addsCompaction)) {
             throw new StreamException.Invalid(
                     "stream %s cannot have a retention or compaction, because its property %s says: %s; to delete its records anyway, remove that property"
                             .formatted(name, StreamConfig.KEEP_PROPERTY, reasonToKeep));
         }
-    }
-
-    private static boolean deletesRecords(StreamConfig config) {
-        return !config.retention().equals(Retention.FOREVER)
-                || config.compaction().enabled();
     }
 
     /** Deletes a cursor, and completes with whether it existed. */

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaContractTest extends ClientContract {
 
     /** Concatenates its commands, and fails at the command "poison". */
-    private static final class Text implements StateMachine<String> {
+    static final class Text implements StateMachine<String> {
         private String text = "";
         private int applied;
 
@@ -53,6 +53,13 @@ class ReplicaContractTest extends ClientContract {
         public void readSnapshot(DataInputStream in) throws IOException {
             text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    private void forceRetention(String stream) {
+        daybook.configure(
+                stream,
+                config -> config.withRetention(Retention.of(Duration.ofDays(7)))
+                        .withProperty(StreamConfig.KEEP_PROPERTY, null));
     }
 
     private Replica<String> leaderWith(ReplicaOptions options, String... commands) {
@@ -228,7 +235,7 @@ class ReplicaContractTest extends ClientContract {
     @Test
     void keepsTheLogWhenItsSnapshotsHaveBeenGivenARetention() {
         try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
-            daybook.configure(name + "/snapshots", config -> config.withRetention(Retention.of(Duration.ofDays(7))));
+            forceRetention(name + "/snapshots");
 
             assertThatFailureOf(leader.snapshot()).hasMessageContaining("retention");
         }
@@ -259,12 +266,17 @@ class ReplicaContractTest extends ClientContract {
 
         daybook.configure(name, config -> config.withRetention(week).withProperty(StreamConfig.KEEP_PROPERTY, null));
         assertThat(daybook.describe(name).config().retention()).isEqualTo(week);
+        assertThatThrownBy(() -> daybook.configure(
+                        name,
+                        config -> config.withCompaction(CompactionPolicy.ON)
+                                .withProperty(StreamConfig.KEEP_PROPERTY, "needed")))
+                .hasMessageContaining("needed");
     }
 
     @Test
     void ignoresASnapshotThatHasLostItsFirstParts() {
         try (Replica<String> leader = leaderWith(ReplicaOptions.DEFAULT, "a")) {
-            daybook.configure(name + "/snapshots", config -> config.withRetention(Retention.of(Duration.ofDays(7))));
+            forceRetention(name + "/snapshots");
             assertThatFailureOf(leader.snapshot()).hasMessageContaining("retention");
         }
         daybook.truncate(name + "/snapshots", StartPosition.offset(1));

@@ -19,7 +19,9 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ServerTls;
 import io.daybook.proxy.token.Token;
 import io.daybook.proxy.token.TokenKey;
+import io.daybook.replica.Replica;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.netty.handler.ssl.ClientAuth;
@@ -150,6 +152,31 @@ class SecuredProxyTest {
 
     private static String holder(Daybook daybook, String stream) {
         return await(daybook.async().cursors(stream)).get(0).holder();
+    }
+
+    @Test
+    void runsAReplicaWithoutThePermissionToCreate() throws IOException {
+        try (Daybook admin = connectAsAlice(ClientKind.uriOf(url))) {
+            admin.create(name + "/snapshots");
+        }
+        await(proxies.access()
+                .allow(new Rule(name, "", EnumSet.of(Permission.READ, Permission.APPEND, Permission.TRUNCATE))));
+        writeToken(name, Instant.now().plus(HOUR));
+
+        try (Daybook daybook = Daybook.connect(ClientKind.uriOf(url), settings())) {
+            Awaiting.until(
+                    "the proxy has read the rule",
+                    () -> daybook.async()
+                            .describe(name)
+                            .handle((info, failure) -> failure == null)
+                            .get());
+            try (Replica<String> replica = Replica.start(daybook, name, new ReplicaContractTest.Text())) {
+                await(replica.whenLeader());
+                assertThat(await(replica.submit(LogRecord.of("a")))).isEqualTo("a");
+                await(replica.snapshot());
+            }
+            assertThat(daybook.describe(name).head()).isEqualTo(1);
+        }
     }
 
     @Test
