@@ -12,6 +12,8 @@ import io.daybook.benchmarks.load.TailLoad;
 import io.daybook.benchmarks.load.Workload;
 import io.daybook.benchmarks.load.WriteLoad;
 import io.daybook.cli.support.CommandGroup;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -150,6 +152,9 @@ public final class BenchCommand extends CommandGroup {
             if (duration == null && (steady || evicted != null)) {
                 throw new IllegalArgumentException(
                         "--steady and --evict apply only to repeated passes; add --duration");
+            }
+            if (evicted != null && !Files.isDirectory(evicted, LinkOption.NOFOLLOW_LINKS)) {
+                throw new IllegalArgumentException("--evict needs a directory, but %s is none".formatted(evicted));
             }
             return plan(window, null, volume.bytes(), warmup, duration == null ? Duration.ofSeconds(1) : duration);
         }

@@ -73,7 +73,7 @@ import picocli.CommandLine.Spec;
         })
 final class BenchCompare implements Callable<Integer> {
     private static final int DEFAULT_WINDOW = 1000;
-    // Twice the read cache of a stock bookie, so that a pass cannot be served from the servers' own memory.
+    // Twice the read cache of one stock bookie. Three can hold more, which the result's disk reads would show.
     private static final DataSize DEFAULT_VOLUME = DataSize.gibibytes(1);
 
     @Mixin
