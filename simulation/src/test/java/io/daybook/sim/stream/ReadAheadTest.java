@@ -26,6 +26,7 @@ final class ReadAheadTest {
     private final StreamWorld world = new StreamWorld(1);
     private final List<Long> fetches = new ArrayList<>();
     private final CompletableFuture<Boolean> largeFetchesEnd = new CompletableFuture<>();
+    private final byte[] incompressible = new byte[SMALL_FETCH_BYTES];
     private Namespace namespace;
 
     @BeforeEach
@@ -36,7 +37,6 @@ final class ReadAheadTest {
         namespace = world.process("a");
         world.await(namespace.create("s"));
         StreamWriter writer = world.await(namespace.openWriter("s"));
-        byte[] incompressible = new byte[SMALL_FETCH_BYTES];
         new Random(1).nextBytes(incompressible);
         for (int i = 0; i < RECORDS; i++) {
             world.await(writer.append(LogRecord.of(incompressible)));
@@ -74,6 +74,28 @@ final class ReadAheadTest {
     }
 
     @Test
+    void followsAWriterWithoutTurns() {
+        world.await(namespace.create("live"));
+        StreamWriter writer = world.await(namespace.openWriter("live"));
+        world.await(writer.append(LogRecord.of(incompressible)));
+        CompletableFuture<List<Long>> followed = readAll(world.await(namespace.openReader("live")), new ArrayList<>());
+        for (int i = 0; i < 10 * READERS; i++) {
+            namespace.openReader("s").thenCompose(reader -> readAll(reader, new ArrayList<>()));
+        }
+        world.sim.runFor(Duration.ofMillis(100));
+
+        for (int i = 1; i < RECORDS; i++) {
+            writer.append(LogRecord.of(incompressible));
+            world.sim.runFor(Duration.ofNanos(200_000));
+        }
+        world.await(followed);
+
+        assertThat(largeFetches())
+                .as("large fetches before the follower had all")
+                .isLessThan(2 * READERS);
+    }
+
+    @Test
     void servesASmallReadWhileLargeFetchesWaitForTheirTurns() {
         List<StreamReader> readers = Stream.generate(() -> world.await(namespace.openReader("s")))
                 .limit(READERS)
@@ -89,6 +111,7 @@ final class ReadAheadTest {
         assertThat(world.await(quiet.next(1, 1, Duration.ofSeconds(1))))
                 .extracting(ReadRecord::offset)
                 .containsExactly(0L);
+        assertThat(largeFetches()).as("large fetches before the small one").isLessThan(READERS / 2);
 
         world.sim.runFor(Duration.ofSeconds(1));
         assertThat(largeFetches())

@@ -47,7 +47,7 @@ final class ReadAhead {
     private static final int WINDOW_PER_CONSUMED_BYTE = 16;
     // One response is processed while the next is on its way.
     private static final int LARGE_FETCHES_PER_LOOP = 2;
-    // A fetch that takes longer is waiting for a disk or a distant server, and must not hold up the others.
+    // A fetch that takes longer is waiting for a disk or a distant server, so the next one may start.
     private static final Duration FETCH_HOLD_MAX = Duration.ofMillis(50);
     private static final Duration FETCH_WAIT_MAX = Duration.ofSeconds(2);
 
@@ -275,7 +275,7 @@ final class ReadAhead {
     }
 
     private Promise<SegmentCursor.Chunk> fetch(SegmentCursor from, int entries, long bytes) {
-        if (bytes <= SMALL_FETCH_BYTES || from.isNearTail()) {
+        if (!needsTurn(from, bytes)) {
             return from.fetch(entries, bytes, config.pollTimeout());
         }
         return largeFetches
@@ -283,6 +283,14 @@ final class ReadAhead {
                 .run(() -> from == cursor
                         ? from.fetch(entries, bytes, config.pollTimeout())
                         : loop.completed(new SegmentCursor.Chunk(List.of(), false)));
+    }
+
+    /** A reader that follows the writer gets little data, whatever its limit. The archive has its own turns. */
+    private boolean needsTurn(SegmentCursor from, long bytes) {
+        return bytes > SMALL_FETCH_BYTES
+                && from.remainingEntries() * lastBatchBytes > SMALL_FETCH_BYTES
+                && !from.isFollowing()
+                && !from.segment().evicted();
     }
 
     /** Returns the size of a fetch that fills a small buffer at once, or 0 until the reader has proved to read far. */

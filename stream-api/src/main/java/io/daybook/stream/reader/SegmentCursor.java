@@ -4,6 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.LedgerException;
 import io.daybook.stream.Gap;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the reader's loop. At most one {@link #fetch} may be in flight.
  */
 final class SegmentCursor implements AutoCloseable {
-    private static final int NEAR_TAIL_ENTRIES = 4;
+    private static final Duration FOLLOWING_TIME = Duration.ofSeconds(1);
 
     private final StreamId stream;
     private final SegmentSource reader;
@@ -42,6 +43,8 @@ final class SegmentCursor implements AutoCloseable {
     private boolean ended;
     // The fetch that is long-polling for the next entry to be committed.
     private @Nullable Promise<Chunk> pendingPoll;
+    // Until when the last long poll shows that the reader keeps up with the writer.
+    private @Nullable Deadline following;
     private final Set<Gap.Reason> skipped;
     // Why entries before the next batch were skipped, or null if none were.
     private Gap.@Nullable Reason missing;
@@ -138,6 +141,7 @@ final class SegmentCursor implements AutoCloseable {
                     return;
                 }
                 pendingPoll = null;
+                following = Deadline.after(loop.clock(), FOLLOWING_TIME);
                 if (poll == null) {
                     chunk.completeExceptionally(failure == null ? new IllegalStateException() : failure);
                 } else {
@@ -241,9 +245,14 @@ final class SegmentCursor implements AutoCloseable {
         return nextEntry > lastEntry();
     }
 
-    /** Returns whether so few entries remain that the reader is following the writer, and not catching up. */
-    boolean isNearTail() {
-        return lastEntry() - nextEntry < NEAR_TAIL_ENTRIES;
+    /** Returns the number of entries that can be fetched without waiting. */
+    long remainingEntries() {
+        return lastEntry() - nextEntry + 1;
+    }
+
+    /** Returns whether this cursor has just waited at the tail, and so reads only what was written since. */
+    boolean isFollowing() {
+        return following != null && !following.expired(loop.clock());
     }
 
     private long lastEntry() {

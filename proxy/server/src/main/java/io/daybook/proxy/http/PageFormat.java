@@ -14,6 +14,7 @@ import io.daybook.stream.ReadRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +99,11 @@ final class PageFormat {
         }
         return last
                 ? CompletableFuture.completedFuture(body)
-                : memory.inTurn(end).thenCompose(next -> encodeFrom(next, type, page, body, memory));
+                : memory.inTurn(end)
+                        .thenCompose(next -> memory.reservation().bytes() == 0
+                                // The request has ended, and its reservation with it.
+                                ? CompletableFuture.failedFuture(new CancellationException())
+                                : encodeFrom(next, type, page, body, memory));
     }
 
     /** @param ending the page, if these are its last records */

@@ -233,6 +233,13 @@ public final class MemoryBudget {
 
         private Reservation() {}
 
+        /** Returns whether this reservation belongs to a light client. */
+        public boolean isExpedited() {
+            synchronized (MemoryBudget.this) {
+                return expedited;
+            }
+        }
+
         /** Sets whether this reservation belongs to a light client, and may therefore use the spare memory. */
         public void expedite(boolean light) {
             synchronized (MemoryBudget.this) {

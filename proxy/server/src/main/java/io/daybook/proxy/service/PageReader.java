@@ -189,7 +189,7 @@ final class PageReader {
                                 view, replays.hasWaiters() ? CONTENDED_PAGE_BYTES : ServiceLimits.PAGE_BYTES_MAX)));
     }
 
-    /** A read of history keeps its permit until the page may be encoded, or pages would pile up in memory. */
+    /** A read of history also waits for the encoding within its permit, or pages would pile up in memory. */
     private CompletableFuture<Page> readPageInTurn(View view, int bytesMax) {
         return readPage(view, bytesMax).thenCompose(memory::inTurn);
     }

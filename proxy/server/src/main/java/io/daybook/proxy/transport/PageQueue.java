@@ -7,9 +7,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives large pages turns to be encoded, in arrival order. A network thread serves its sockets before each turn, and
- * only a few threads have a turn at the same time. If all were busy with pages, every step of a small request would wait
- * for a page, and then for the operating system to schedule the next thread.
+ * Gives large pages turns to be encoded, in arrival order, but those of light clients first. A network thread serves its
+ * sockets before each turn, and only a few threads have a turn at the same time. If all were busy with pages, every step
+ * of a small request would wait for a page, and then for the operating system to schedule the next thread.
  *
  * <p>A page is queued after it has been read and leaves before it is written, so neither a slow bookie nor a slow client
  * holds up the queue. Each reader has at most one page in it.
@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread safety: thread-safe. It has a lock because the pages belong to different threads.
  */
 final class PageQueue {
-    static final long LARGE_PAGE_BYTES = 32 << 10;
+    static final long LARGE_PAGE_BYTES = 128 << 10;
 
     /** The queue of this process. Reading and writing the pages takes about as many processors as encoding them. */
     static final PageQueue SHARED =
@@ -26,6 +26,7 @@ final class PageQueue {
     private record Turn(EventExecutor thread, CompletableFuture<Boolean> begun) {}
 
     private final ArrayDeque<Turn> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Turn> waitingLight = new ArrayDeque<>();
     private int free;
 
     PageQueue(int concurrentTurns) {
@@ -36,16 +37,17 @@ final class PageQueue {
      * Completes when a page may be encoded: immediately if it is small, and otherwise on {@code thread}.
      *
      * @param bytes the memory that is reserved for the page
+     * @param light whether the client has recently asked for little
      * @param thread the network thread that will encode the page, without a request context
      */
-    CompletableFuture<?> awaitTurn(long bytes, EventExecutor thread) {
+    CompletableFuture<?> awaitTurn(long bytes, boolean light, EventExecutor thread) {
         if (bytes < LARGE_PAGE_BYTES) {
             return CompletableFuture.completedFuture(true);
         }
         Turn turn = new Turn(thread, new CompletableFuture<>());
         synchronized (this) {
             if (free == 0) {
-                waiting.add(turn);
+                (light ? waitingLight : waiting).add(turn);
                 return turn.begun();
             }
             free--;
@@ -56,7 +58,7 @@ final class PageQueue {
 
     /** Returns the number of pages that wait for a turn. */
     synchronized int waiting() {
-        return waiting.size();
+        return waitingLight.size() + waiting.size();
     }
 
     private void begin(Turn turn) {
@@ -87,7 +89,7 @@ final class PageQueue {
     private void end() {
         Turn next;
         synchronized (this) {
-            next = waiting.poll();
+            next = waitingLight.isEmpty() ? waiting.poll() : waitingLight.poll();
             if (next == null) {
                 free++;
                 return;

@@ -28,7 +28,9 @@ public final class Responses {
         context.log().whenComplete().thenRun(reservation::close);
         EventExecutor thread = context.eventLoop().withoutContext();
         return new ResponseMemory(
-                reservation, encodedSize, () -> PageQueue.SHARED.awaitTurn(reservation.bytes(), thread));
+                reservation,
+                encodedSize,
+                () -> PageQueue.SHARED.awaitTurn(reservation.bytes(), reservation.isExpedited(), thread));
     }
 
     /** Resizes the reservation to the encoded size of the response, and starts watching the client for stalls. */

@@ -80,7 +80,7 @@ final class AdapterTurnsTest {
         Awaiting.real(send("POST", "s:seal", "", "Accept", "*/*"));
         busy.execute(released::join);
         while (PageQueue.SHARED.waiting() == 0) {
-            PageQueue.SHARED.awaitTurn(PageQueue.LARGE_PAGE_BYTES, busy);
+            PageQueue.SHARED.awaitTurn(PageQueue.LARGE_PAGE_BYTES, false, busy);
         }
 
         DataGrpc.DataBlockingStub data = DataGrpc.newBlockingStub(channel);

@@ -35,14 +35,25 @@ final class PageQueueTest {
     }
 
     @Test
+    void servesALightClientBeforeTheWaitingHeavyOnes() {
+        onThread(() -> CompletableFuture.allOf(
+                encode("a"),
+                encode("b"),
+                queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, true, thread).thenRun(() -> steps.add("light"))));
+
+        assertThat(steps).containsExactly("a", "light", "b");
+    }
+
+    @Test
     void doesNotQueueASmallPage() {
-        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES - 1, thread)).isCompleted();
+        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES - 1, false, thread))
+                .isCompleted();
     }
 
     @Test
     void continuesAfterACancelledPageAndAfterItWasEmpty() {
         onThread(() -> {
-            queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, thread).cancel(false);
+            queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, false, thread).cancel(false);
             return encode("a");
         });
         thread.schedule(() -> {}, 0, TimeUnit.NANOSECONDS).syncUninterruptibly();
@@ -56,14 +67,14 @@ final class PageQueueTest {
         DefaultEventExecutor stopped = new DefaultEventExecutor();
         stopped.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
 
-        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, stopped)).isCompletedExceptionally();
+        assertThat(queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, false, stopped)).isCompletedExceptionally();
         onThread(() -> encode("a"));
 
         assertThat(steps).containsExactly("a");
     }
 
     private CompletableFuture<Void> encode(String page) {
-        return queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, thread).thenRunAsync(() -> steps.add(page), thread);
+        return queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, false, thread).thenRunAsync(() -> steps.add(page), thread);
     }
 
     private void onThread(Supplier<CompletableFuture<Void>> action) {
