@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLayout layout) {
     /** A smaller read is better served by a verified one, which can span files and sends no unwanted entries. */
     static final int BYTES_MIN = 128 << 10;
-    // Whole runs can fill a request only partly, as can the end of a file.
-    private static final int PLANNED_BYTES_MIN = BYTES_MIN / 4;
+    // Whole runs can fill a request only partly, so this fraction of a small request is enough.
+    private static final int REQUEST_DIVISOR = 4;
 
     /** Plans a read of the entries up to {@code last} from {@code range}, or returns null if it is not worthwhile. */
     static @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last, ReadRange range) {
@@ -46,7 +46,8 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
             next = ids.last() + 1;
         }
         boolean singleEntry = next == head.ids().first() + 1;
-        if (bytes < PLANNED_BYTES_MIN || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
+        if (bytes < Math.min(BYTES_MIN, query.bytesMax() / REQUEST_DIVISOR)
+                || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
             return null;
         }
         return new UnverifiedRead(
