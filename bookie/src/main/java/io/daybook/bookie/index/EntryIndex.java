@@ -127,18 +127,19 @@ public final class EntryIndex implements AutoCloseable {
      * {@code bytesMax} bytes.
      */
     public @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax) {
-        return find(ledgerId, entryId, lastWanted, bytesMax, ADOPTED_GAP_BYTES_MAX);
+        return find(ledgerId, entryId, lastWanted, bytesMax, false);
     }
 
     /**
      * Finds runs as {@link #find} does, for a caller that reads each run separately. Adopted runs may then be far apart,
-     * and a long gap counts towards {@code bytesMax} only as much as a short one.
+     * and a long gap counts towards {@code bytesMax} only as much as a short one. The result includes the run that
+     * exceeds {@code bytesMax}.
      */
     public @Nullable ReadRange findScattered(long ledgerId, long entryId, long lastWanted, long bytesMax) {
-        return find(ledgerId, entryId, lastWanted, bytesMax, Long.MAX_VALUE);
+        return find(ledgerId, entryId, lastWanted, bytesMax, true);
     }
 
-    private @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax, long gapMax) {
+    private @Nullable ReadRange find(long ledgerId, long entryId, long lastWanted, long bytesMax, boolean scattered) {
         try (Rows.Cursor cursor = runsOf(ledgerId)) {
             CurrentRun start = findCurrentRun(cursor, ledgerId, entryId);
             if (start == null) {
@@ -165,10 +166,12 @@ public final class EntryIndex implements AutoCloseable {
                     break;
                 } else if (next.file() == file) {
                     long gap = next.blockOffset() - last.blockEnd();
-                    bytes += Math.min(gap, ADOPTED_GAP_BYTES_MAX) + next.blockLength();
-                    if (!follows(last, next, gapMax) || bytes > bytesMax) {
+                    long added = Math.min(gap, ADOPTED_GAP_BYTES_MAX) + next.blockLength();
+                    if (!follows(last, next, scattered ? Long.MAX_VALUE : ADOPTED_GAP_BYTES_MAX)
+                            || bytes + (scattered ? 0 : added) > bytesMax) {
                         break;
                     }
+                    bytes += added;
                     runs.add(next);
                     last = next;
                 } else if (next.ids().first() > last.ids().last()) {

@@ -36,9 +36,15 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
         List<FileRanges.Range> ranges = new ArrayList<>();
         long next = head.ids().first();
         long bytes = 0;
+        long worthwhileBytes = Math.min(BYTES_MIN, query.bytesMax() / REQUEST_DIVISOR);
         for (EntryRun run : range.runs()) {
             EntryIds ids = run.ids();
             if (next > end || ids.first() != next || ids.last() - ids.first() != ids.count() - 1) {
+                break;
+            }
+            if (bytes > 0 && bytes + run.bytes() > query.bytesMax()) {
+                // A verified read would fetch this run from the disk, although it cannot send all of it.
+                worthwhileBytes = 0;
                 break;
             }
             add(ranges, new FileRanges.Range(run.blockOffset() + run.position(), run.bytes()));
@@ -46,8 +52,7 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
             next = ids.last() + 1;
         }
         boolean singleEntry = next == head.ids().first() + 1;
-        if (bytes < Math.min(BYTES_MIN, query.bytesMax() / REQUEST_DIVISOR)
-                || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
+        if (bytes < worthwhileBytes || bytes > (singleEntry ? query.entryBytesMax() : query.bytesMax())) {
             return null;
         }
         return new UnverifiedRead(

@@ -80,6 +80,21 @@ final class UnverifiedReadsTest {
     }
 
     @Test
+    void sendsASmallEntryAloneIfTheNextDoesNotFit() {
+        bookie.groupSize = DataSize.mebibytes(2);
+        bookie.entryLogSize = DataSize.mebibytes(8);
+        bookie.journalFileSize = DataSize.mebibytes(8);
+        bookie.start();
+        bookie.appendNext(1, 1, 1, 100);
+        bookie.appendNext(1, 1, 1, (1 << 20) - 100);
+        bookie.awaitAppends();
+        bookie.flush();
+
+        assertThat(bookie.checkUnverifiedRead(1, 0)).isNotNull();
+        assertThat(bookie.checkUnverifiedRead(1, 1)).isNotNull();
+    }
+
+    @Test
     void declinesForMissingEntriesAndDeletedLedgers() {
         bookie.start();
         write(1, 200);
