@@ -44,7 +44,9 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
     }
 
     private static CompletableFuture<LogStream> create(Namespace namespace, String name) {
-        return namespace.createIfMissing(name, ReplicaStream::suitable).thenCompose(created -> namespace.open(name));
+        return namespace
+                .createIfMissing(name, defaults -> kept(suitable(defaults)))
+                .thenCompose(created -> namespace.open(name));
     }
 
     private static <T> CompletableFuture<T> ifMissing(
@@ -83,17 +85,21 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
         if (config.properties().containsKey(StreamConfig.KEEP_PROPERTY)) {
             return CompletableFuture.completedFuture(this);
         }
-        return stream.configure(current -> current.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP))
-                .handle((info, failure) -> {
-                    if (failure != null) {
-                        LOG.warn(
-                                "cannot set the property {}, which protects stream {} against a retention: {}",
-                                StreamConfig.KEEP_PROPERTY,
-                                stream.name(),
-                                Replica.unwrap(failure).getMessage());
-                    }
-                    return this;
-                });
+        return stream.configure(ReplicaStream::kept).handle((info, failure) -> {
+            if (failure == null) {
+                return new ReplicaStream(stream, checked(info).config());
+            }
+            LOG.warn(
+                    "cannot set the property {}, which protects stream {} against a retention: {}",
+                    StreamConfig.KEEP_PROPERTY,
+                    stream.name(),
+                    Replica.unwrap(failure).getMessage());
+            return this;
+        });
+    }
+
+    private static StreamConfig kept(StreamConfig config) {
+        return config.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
     }
 
     private static StreamConfig suitable(StreamConfig config) {
