@@ -14,7 +14,8 @@ import java.util.List;
  */
 @Internal
 public record FileRanges(FileChannel channel, List<Range> ranges, Runnable onRelease) {
-    private static final int GAP_BYTES_MAX = 16 << 10;
+    /** The longest gap that a span includes. */
+    public static final int GAP_BYTES_MAX = 16 << 10;
 
     /** Consecutive bytes of a file. */
     public record Range(long position, int length) {

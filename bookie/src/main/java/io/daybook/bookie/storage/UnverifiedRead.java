@@ -36,18 +36,26 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
         List<FileRanges.Range> ranges = new ArrayList<>();
         long next = head.ids().first();
         long bytes = 0;
+        // A read into memory also holds the short gaps between the runs.
+        long gapBytes = 0;
         long worthwhileBytes = Math.min(BYTES_MIN, query.bytesMax() / REQUEST_DIVISOR);
         for (EntryRun run : range.runs()) {
             EntryIds ids = run.ids();
             if (next > end || ids.first() != next || ids.last() - ids.first() != ids.count() - 1) {
                 break;
             }
-            if (bytes > 0 && bytes + run.bytes() > query.bytesMax()) {
+            var records = new FileRanges.Range(run.blockOffset() + run.position(), run.bytes());
+            if (!query.asFile() && !ranges.isEmpty()) {
+                gapBytes += Math.min(
+                        FileRanges.GAP_BYTES_MAX,
+                        records.position() - ranges.get(ranges.size() - 1).end());
+            }
+            if (bytes > 0 && gapBytes + bytes + run.bytes() > query.bytesMax()) {
                 // A verified read would fetch this run from the disk, although it cannot send all of it.
                 worthwhileBytes = 0;
                 break;
             }
-            add(ranges, new FileRanges.Range(run.blockOffset() + run.position(), run.bytes()));
+            add(ranges, records);
             bytes += run.bytes();
             next = ids.last() + 1;
         }
