@@ -287,9 +287,9 @@ final class ReadAhead {
 
     /** A reader that follows the writer gets little data, whatever its limit. The archive has its own turns. */
     private boolean needsTurn(SegmentCursor from, long bytes) {
+        long backlogMax = from.isFollowing() ? config.readAheadSize().bytes() : SMALL_FETCH_BYTES;
         return bytes > SMALL_FETCH_BYTES
-                && from.remainingEntries() * lastBatchBytes > SMALL_FETCH_BYTES
-                && !from.isFollowing()
+                && from.remainingEntries() * lastBatchBytes > backlogMax
                 && !from.segment().evicted();
     }
 

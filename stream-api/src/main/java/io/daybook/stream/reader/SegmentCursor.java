@@ -43,7 +43,7 @@ final class SegmentCursor implements AutoCloseable {
     private boolean ended;
     // The fetch that is long-polling for the next entry to be committed.
     private @Nullable Promise<Chunk> pendingPoll;
-    // Until when the last long poll shows that the reader keeps up with the writer.
+    // Until when the last long poll counts as recent.
     private @Nullable Deadline following;
     private final Set<Gap.Reason> skipped;
     // Why entries before the next batch were skipped, or null if none were.
@@ -250,7 +250,7 @@ final class SegmentCursor implements AutoCloseable {
         return lastEntry() - nextEntry + 1;
     }
 
-    /** Returns whether this cursor has just waited at the tail, and so reads only what was written since. */
+    /** Returns whether this cursor has just polled for the entry after the last one that it knew. */
     boolean isFollowing() {
         return following != null && !following.expired(loop.clock());
     }

@@ -165,9 +165,8 @@ final class PageReader {
 
     private CompletableFuture<Page> readRecords(View view) {
         RecentDemand demand = memory.reservation().budget().demand();
-        // Readers of the newest records are counted apart from those that replay the same stream.
         boolean nearTail = startsNearTail(view);
-        long client = 2 * stream.id().value() + (nearTail ? 1 : 0);
+        long client = client(nearTail);
         // Count a read of history before it starts, because it may time out waiting for memory.
         long estimate = nearTail ? 0 : HISTORY_READ_BYTES;
         boolean light = demand.add(client, estimate);
@@ -176,6 +175,11 @@ final class PageReader {
         return (light || nearTail ? readPageInTurn(view, ServiceLimits.PAGE_BYTES_MAX) : replayPage(view))
                 .whenComplete((page, failure) ->
                         demand.add(client, Math.max(0, memory.reservation().bytes() - estimate)));
+    }
+
+    /** Readers of the newest records are counted apart from those that replay the same stream. */
+    private long client(boolean nearTail) {
+        return 2 * stream.id().value() + (nearTail ? 1 : 0);
     }
 
     private CompletableFuture<Page> replayPage(View view) {
@@ -271,7 +275,11 @@ final class PageReader {
         return follower.next(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX, query.maxWait())
                 .thenApply(records -> new Page(stream.id(), records, follower.offset(), SharedTails.tail(follower)))
                 .whenComplete((page, failure) -> follower.close())
-                .thenCompose(memory::inTurn);
+                .thenCompose(page -> {
+                    Reservation held = memory.reservation();
+                    held.expedite(held.budget().demand().add(client(true), held.bytes()));
+                    return memory.inTurn(page);
+                });
     }
 
     private CompletableFuture<Void> reserve(Reservation reservation, long bytes) {

@@ -7,9 +7,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives large pages turns to be encoded, in arrival order, but those of light clients first. A network thread serves its
- * sockets before each turn, and only a few threads have a turn at the same time. If all were busy with pages, every step
- * of a small request would wait for a page, and then for the operating system to schedule the next thread.
+ * Gives large pages turns to be encoded, in arrival order, except that light clients get every second turn. A network
+ * thread serves its sockets before each turn, and only a few threads have a turn at the same time. If all were busy with
+ * pages, every step of a small request would wait for a page, and then for the operating system to schedule the next
+ * thread.
  *
  * <p>A page is queued after it has been read and leaves before it is written, so neither a slow bookie nor a slow client
  * holds up the queue. Each reader has at most one page in it.
@@ -27,6 +28,7 @@ final class PageQueue {
 
     private final ArrayDeque<Turn> waiting = new ArrayDeque<>();
     private final ArrayDeque<Turn> waitingLight = new ArrayDeque<>();
+    private boolean servedLight;
     private int free;
 
     PageQueue(int concurrentTurns) {
@@ -89,7 +91,8 @@ final class PageQueue {
     private void end() {
         Turn next;
         synchronized (this) {
-            next = waitingLight.isEmpty() ? waiting.poll() : waitingLight.poll();
+            servedLight = !waitingLight.isEmpty() && (!servedLight || waiting.isEmpty());
+            next = (servedLight ? waitingLight : waiting).poll();
             if (next == null) {
                 free++;
                 return;

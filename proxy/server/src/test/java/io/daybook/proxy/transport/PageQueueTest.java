@@ -35,13 +35,13 @@ final class PageQueueTest {
     }
 
     @Test
-    void servesALightClientBeforeTheWaitingHeavyOnes() {
-        onThread(() -> CompletableFuture.allOf(
-                encode("a"),
-                encode("b"),
-                queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, true, thread).thenRun(() -> steps.add("light"))));
+    void alternatesBetweenLightAndHeavyClients() {
+        Supplier<CompletableFuture<Void>> light =
+                () -> queue.awaitTurn(PageQueue.LARGE_PAGE_BYTES, true, thread).thenRun(() -> steps.add("light"));
 
-        assertThat(steps).containsExactly("a", "light", "b");
+        onThread(() -> CompletableFuture.allOf(encode("a"), encode("b"), encode("c"), light.get(), light.get()));
+
+        assertThat(steps).containsExactly("a", "light", "b", "light", "c");
     }
 
     @Test
