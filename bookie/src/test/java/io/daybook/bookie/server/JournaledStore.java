@@ -384,7 +384,7 @@ final class JournaledStore {
 
     /** Reads as a connection that sends files does, and returns whether the store has lent a file. */
     boolean lendFile(long ledgerId, long first) {
-        var query = new UnverifiedRecords.Query(ledgerId, first, 150, 1 << 20, 1 << 20, true);
+        var query = new UnverifiedRecords.Query(ledgerId, first, 150, 128 << 10, 1 << 20, true);
         UnverifiedRecords found = on(ledgerId, () -> store.readUnverified(query, owner(ledgerId)));
         return found != null && found.file() != null;
     }
