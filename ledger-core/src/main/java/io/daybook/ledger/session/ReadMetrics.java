@@ -54,7 +54,10 @@ public final class ReadMetrics {
 
     /** Records a read that failed after it was sent to {@code attempts} bookies. */
     public void onReadFailed(LedgerException why, int attempts) {
-        failures.count(why);
+        // A reader that is closed abandons its prefetch.
+        if (!(why instanceof LedgerException.HandleClosed)) {
+            failures.count(why);
+        }
         tries.add(attempts);
     }
 
