@@ -28,6 +28,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -271,7 +272,9 @@ final class PendingFetch {
     private boolean redirectToRack(Slot slot, Topic topic) {
         Topic.Partition partition = topic.partitions().get(slot.target.index());
         Optional<Node> replica = components.streams().readReplica(topic, partition, message.rackId());
-        if (replica.isEmpty() || !redirects.tryRedirect(slot.target, slot.offset, replica.get(), clock.nanos())) {
+        ClientInformation client = request.context().clientInformation;
+        if (replica.isEmpty()
+                || !redirects.tryRedirect(client, slot.target, slot.offset, replica.get(), clock.nanos())) {
             return false;
         }
         readers.discard(slot.target);

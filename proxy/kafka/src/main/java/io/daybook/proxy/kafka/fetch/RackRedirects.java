@@ -6,7 +6,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.network.ClientInformation;
 
 /**
  * Limits how often the consumer of one connection is sent to a proxy in its own rack (KIP-392).
@@ -25,15 +27,26 @@ final class RackRedirects {
     /** This exceeds the request timeouts of clients, but not the five minutes after which their preference expires. */
     static final long FORGET_AFTER_NANOS = 240_000_000_000L;
 
+    // Before version 2.1, librdkafka keeps trying a read replica that is down for five minutes.
+    private static final Pattern STALLING_SOFTWARE =
+            Pattern.compile("(librdkafka|confluent-kafka-(dotnet|go|python)) (0|1|2\\.0)\\..*");
+    private static final String JAVA_SOFTWARE = "apache-kafka-java";
+
     // The latest redirect of each partition, oldest first.
     private final Map<FetchTarget, Redirect> latest = new LinkedHashMap<>();
+    // The proxies that this consumer leaves only after a disconnection.
     private final Set<Node> replicas = new HashSet<>();
 
     /** @param backoffNanos how long after {@code sentNanos} the next redirect is due; 0 until the consumer returns */
     private record Redirect(long offset, long sentNanos, long backoffNanos) {}
 
     /** Returns whether a fetch at {@code offset} may be redirected, and if so records that it is. */
-    boolean tryRedirect(FetchTarget target, long offset, Node replica, long nowNanos) {
+    boolean tryRedirect(ClientInformation client, FetchTarget target, long offset, Node replica, long nowNanos) {
+        if (STALLING_SOFTWARE
+                .matcher(client.softwareName() + " " + client.softwareVersion())
+                .matches()) {
+            return false;
+        }
         forgetOld(nowNanos);
         Redirect last = latest.get(target);
         if (last != null) {
@@ -50,11 +63,14 @@ final class RackRedirects {
             latest.remove(target);
         }
         latest.put(target, new Redirect(offset, nowNanos, 0));
-        replicas.add(replica);
+        // A disconnection does not help librdkafka, which then reports that all brokers are down.
+        if (client.softwareName().equals(JAVA_SOFTWARE)) {
+            replicas.add(replica);
+        }
         return true;
     }
 
-    /** Returns whether the consumer has ever been sent to a proxy that matches {@code condition}. */
+    /** Returns whether the consumer is Java's, and has ever been sent to a proxy that matches {@code condition}. */
     boolean hasSentToAny(Predicate<Node> condition) {
         return replicas.stream().anyMatch(condition);
     }

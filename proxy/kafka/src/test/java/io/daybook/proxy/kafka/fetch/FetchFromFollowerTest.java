@@ -122,6 +122,7 @@ final class FetchFromFollowerTest {
         TopicPartitionInfo partition = describe().partitions().get(0);
         Node other = partition.replicas().get(1);
         try (WireClient leader = new WireClient(byZone.get(partition.leader().rack()))) {
+            leader.identifyAs("apache-kafka-java");
             assertThat(leader.fetch(fetchOf(TOPIC, 0).setRackId(other.rack()))
                             .get(0)
                             .preferredReadReplica())
