@@ -45,7 +45,7 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
 
     private static CompletableFuture<LogStream> create(Namespace namespace, String name) {
         return namespace
-                .createIfMissing(name, defaults -> kept(suitable(defaults)))
+                .createIfMissing(name, defaults -> keptIfPossible(suitable(defaults)))
                 .thenCompose(created -> namespace.open(name));
     }
 
@@ -100,6 +100,15 @@ record ReplicaStream(LogStream stream, StreamConfig config) {
 
     private static StreamConfig kept(StreamConfig config) {
         return config.withProperty(StreamConfig.KEEP_PROPERTY, REASON_TO_KEEP);
+    }
+
+    private static StreamConfig keptIfPossible(StreamConfig config) {
+        try {
+            return kept(config);
+        } catch (IllegalArgumentException noSpace) {
+            // protect() tries again, and logs the reason.
+            return config;
+        }
     }
 
     private static StreamConfig suitable(StreamConfig config) {

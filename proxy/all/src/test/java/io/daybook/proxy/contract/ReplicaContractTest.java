@@ -294,6 +294,18 @@ class ReplicaContractTest extends ClientContract {
     }
 
     @Test
+    void createsItsStreamsFromDefaultsThatHaveNoSpaceForAnotherProperty() {
+        daybook.setDefaults(StreamConfig.DEFAULT.withProperty("schema", "x".repeat(4_080)));
+        try {
+            leaderWith(ReplicaOptions.DEFAULT, "a").close();
+        } finally {
+            daybook.setDefaults(StreamConfig.DEFAULT);
+        }
+
+        assertThat(stateOfNewReplica()).isEqualTo("a");
+    }
+
+    @Test
     void refusesLogWithRetention() {
         daybook.createIfMissing(name, defaults -> defaults.withRetention(Retention.of(Duration.ofDays(7))));
 
