@@ -147,6 +147,23 @@ class BoundedMemoryTest {
     }
 
     @Test
+    void answersAQuietLongPollWhilePagesWaitForMemory() throws Exception {
+        send(request("polled").PUT(BodyPublishers.noBody()));
+        Socket slow = stallReading("application/json");
+        var waiting = HTTP.sendAsync(request("large/records").build(), BodyHandlers.ofString());
+        Awaiting.until("the page waits", () -> metric("waiting", "responses") == 1);
+        var poll = HTTP.sendAsync(request("polled/records?from=0&wait=60000").build(), BodyHandlers.ofString());
+        Awaiting.until("the poll waits", () -> proxies.metric(url, "daybook.proxy.followers") == 1);
+
+        append("polled", "news");
+
+        assertThat(Awaiting.real(poll).body()).contains("news");
+        assertThat(waiting).isNotDone();
+        slow.close();
+        assertThat(Awaiting.real(waiting).statusCode()).isEqualTo(200);
+    }
+
+    @Test
     void sharesOneBudgetBetweenHttpAndGrpcFollowers() throws Exception {
         Socket slow = stallReading("text/event-stream");
         Iterator<ReadResponse> session = DataGrpc.newBlockingStub(channel)

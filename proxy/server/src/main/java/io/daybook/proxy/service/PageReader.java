@@ -270,13 +270,14 @@ final class PageReader {
      * all waiting requests.
      */
     private CompletableFuture<Page> awaitRecords(long offset) {
+        Reservation held = memory.reservation();
+        held.expedite(held.budget().demand().add(client(true), 0));
         StreamReader follower = serving.tails().follow(stream, offset, query.options(), memory);
         cleanup.add(follower);
         return follower.next(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX, query.maxWait())
                 .thenApply(records -> new Page(stream.id(), records, follower.offset(), SharedTails.tail(follower)))
                 .whenComplete((page, failure) -> follower.close())
                 .thenCompose(page -> {
-                    Reservation held = memory.reservation();
                     held.expedite(held.budget().demand().add(client(true), held.bytes()));
                     return memory.inTurn(page);
                 });
