@@ -26,7 +26,9 @@ public enum ListedDifference {
     PARTITIONS("at most 500 partitions", refused("501 partitions", "INVALID_PARTITIONS")),
     LEADING_DOT("cannot start with a dot", refused("leading dot", "INVALID_TOPIC_EXCEPTION")),
     LARGE_RECORD("a record has at most 4 MiB", refused("9 MiB record", "MESSAGE_TOO_LARGE")),
-    REPLICAS("[replication factor](#brokers-and-leaders) has no effect", accepted("more replicas than brokers")),
+    REPLICAS(
+            "[replication factor](#brokers-and-leaders) does not affect storage",
+            accepted("more replicas than brokers")),
     CONFIG_RANGES("have other ranges", accepted("small segments|no in-sync replica") + "|type of segment.bytes: .*"),
     OLD_CONFIGS(
             "many have no effect",

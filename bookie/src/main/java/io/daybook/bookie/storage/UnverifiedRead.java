@@ -36,7 +36,8 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
         List<FileRanges.Range> ranges = new ArrayList<>();
         long next = head.ids().first();
         long bytes = 0;
-        // A read into memory also holds the short gaps between the runs.
+        // A read into memory also holds the short gaps between the runs. A long gap costs another read, so it counts
+        // too.
         long gapBytes = 0;
         long worthwhileBytes = Math.min(BYTES_MIN, query.bytesMax() / REQUEST_DIVISOR);
         for (EntryRun run : range.runs()) {

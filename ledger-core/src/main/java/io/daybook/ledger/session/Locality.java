@@ -49,7 +49,7 @@ public final class Locality {
                 .toList();
         if (!zone.isEmpty() && !zones.contains(zone)) {
             LOG.warn(
-                    "client.zone is {}, but the running bookies have the zones {}, so no read is local; compare it with bookie.labels",
+                    "client.zone is {}, but the running bookies have the zones {}; reads use other zones until a bookie starts in that one, so compare it with bookie.labels",
                     zone,
                     zones);
         }

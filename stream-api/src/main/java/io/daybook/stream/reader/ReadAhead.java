@@ -285,7 +285,7 @@ final class ReadAhead {
                         : loop.completed(new SegmentCursor.Chunk(List.of(), false)));
     }
 
-    /** A reader that follows the writer gets little data, whatever its limit. The archive has its own turns. */
+    /** A follower needs no turn while its backlog fits in its read-ahead. The archive has its own turns. */
     private boolean needsTurn(SegmentCursor from, long bytes) {
         long backlogMax = from.isFollowing() ? config.readAheadSize().bytes() : SMALL_FETCH_BYTES;
         return bytes > SMALL_FETCH_BYTES

@@ -43,7 +43,7 @@ final class SegmentCursor implements AutoCloseable {
     private boolean ended;
     // The fetch that is long-polling for the next entry to be committed.
     private @Nullable Promise<Chunk> pendingPoll;
-    // Until when the last long poll counts as recent.
+    // The deadline until which the last long poll counts as recent.
     private @Nullable Deadline following;
     private final Set<Gap.Reason> skipped;
     // Why entries before the next batch were skipped, or null if none were.

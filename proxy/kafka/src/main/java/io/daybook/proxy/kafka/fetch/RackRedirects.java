@@ -70,7 +70,7 @@ final class RackRedirects {
         return true;
     }
 
-    /** Returns whether the consumer is Java's, and has ever been sent to a proxy that matches {@code condition}. */
+    /** Returns whether the consumer uses the Java client, and has ever been sent to a proxy that matches {@code condition}. */
     boolean hasSentToAny(Predicate<Node> condition) {
         return replicas.stream().anyMatch(condition);
     }
