@@ -43,7 +43,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
 
@@ -53,85 +53,84 @@
 
     <!-- Client libraries -->
     <netty.version>4.2.22.Final</netty.version>
-    <protobuf.version>4.36.2</protobuf.version>
-    <zookeeper.version>3.9.7</zookeeper.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
     <curator.version>5.9.0</curator.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <lz4.version>1.17.1</lz4.version>
-    <zstd.version>1.5.7-28</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
 
     <!-- Server libraries -->
-    <rocksdb.version>9.9.3</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <rocksdb.classifier /><!-- empty: the jar for every platform; a profile below picks the small one -->
     <caffeine.version>3.3.1</caffeine.version>
-    <dropwizard.metrics.version>4.1.12.1</dropwizard.metrics.version>
+    <dropwizard.metrics.version>4.2.40</dropwizard.metrics.version>
     <snappy.version>1.1.10.13</snappy.version>
-    <kafka.version>4.3.2</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <yammer.metrics.version>2.2.0</yammer.metrics.version>
     <jctools.version>4.0.7</jctools.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <awssdk.version>2.59.7</awssdk.version>
-    <nimbus.version>10.11.1</nimbus.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <awssdk.version>2.61.10</awssdk.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <uplot.version>1.6.30</uplot.version>
-    <armeria.version>1.35.0</armeria.version>
-    <grpc.version>1.83.1</grpc.version>
+    <armeria.version>1.43.1</armeria.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- gRPC, Guava and protobuf-java-util ask for different versions of these three -->
     <guava.version>33.8.0-jre</guava.version>
-    <gson.version>2.14.0</gson.version>
-    <errorprone.annotations.version>2.50.0</errorprone.annotations.version>
+    <gson.version>2.15.0</gson.version>
+    <errorprone.annotations.version>2.54.0</errorprone.annotations.version>
 
     <!-- The program -->
     <picocli.version>4.7.7</picocli.version>
     <progressbar.version>0.10.2</progressbar.version>
-    <jline.version>3.30.16</jline.version><!-- for progressbar, which asks for a release with security advisories -->
-    <jackson.version>2.21.10</jackson.version>
+    <jline.version>4.7.1</jline.version><!-- for progressbar, which asks for a release with security advisories -->
+    <jackson.version>2.23.1</jackson.version>
     <logback.version>1.6.10</logback.version>
     <bouncycastle.version>1.87</bouncycastle.version>
 
     <!-- Tests and benchmarks -->
-    <junit.version>5.14.4</junit.version>
-    <junit.platform.version>1.14.4</junit.platform.version><!-- released together with junit.version -->
+    <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <archunit.version>1.5.0</archunit.version>
-    <s3proxy.version>4.1.0</s3proxy.version>
-    <selenium.version>4.53.0</selenium.version>
+    <archunit.version>1.5.1</archunit.version>
+    <s3proxy.version>4.4.0</s3proxy.version>
+    <selenium.version>4.55.0</selenium.version>
     <jmh.version>1.37</jmh.version>
     <reactive.tck.version>1.0.4</reactive.tck.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
 
     <!-- Checks -->
-    <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later need JDK 21 -->
+    <errorprone.version>2.54.0</errorprone.version>
     <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dadvice -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
 
     <!-- Plugins -->
     <assembly.plugin.version>3.8.0</assembly.plugin.version>
-    <build-helper.plugin.version>3.6.1</build-helper.plugin.version>
+    <build-helper.plugin.version>3.9.1</build-helper.plugin.version>
     <clean.plugin.version>3.5.0</clean.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
-    <dependency.plugin.version>3.9.0</dependency.plugin.version>
-    <deploy.plugin.version>3.1.4</deploy.plugin.version>
-    <enforcer.plugin.version>3.6.3</enforcer.plugin.version>
-    <exec.plugin.version>3.6.4</exec.plugin.version>
-    <flatten.plugin.version>1.8.0</flatten.plugin.version><!-- 1.9 needs Maven 3.9 -->
-    <install.plugin.version>3.1.4</install.plugin.version>
-    <jar.plugin.version>3.5.0</jar.plugin.version>
+    <dependency.plugin.version>3.11.0</dependency.plugin.version>
+    <deploy.plugin.version>3.2.0</deploy.plugin.version>
+    <enforcer.plugin.version>3.8.0</enforcer.plugin.version>
+    <exec.plugin.version>3.8.1</exec.plugin.version>
+    <flatten.plugin.version>1.10.2</flatten.plugin.version>
+    <install.plugin.version>3.2.0</install.plugin.version>
+    <jar.plugin.version>3.5.1</jar.plugin.version>
     <javadoc.plugin.version>3.12.0</javadoc.plugin.version>
     <jdeb.version>1.15</jdeb.version>
-    <license.plugin.version>2.7.1</license.plugin.version><!-- 2.9 needs Maven 3.9 -->
-    <protobuf.plugin.version>3.10.3</protobuf.plugin.version>
+    <license.plugin.version>2.11.1</license.plugin.version>
+    <protobuf.plugin.version>5.1.14</protobuf.plugin.version>
     <resources.plugin.version>3.5.0</resources.plugin.version>
     <shade.plugin.version>3.6.2</shade.plugin.version>
-    <site.plugin.version>3.21.0</site.plugin.version>
-    <source.plugin.version>3.4.0</source.plugin.version>
-    <spotless.plugin.version>3.11.0</spotless.plugin.version>
-    <surefire.plugin.version>3.6.1</surefire.plugin.version>
+    <site.plugin.version>3.22.0</site.plugin.version>
+    <source.plugin.version>3.5.0</source.plugin.version>
+    <spotless.plugin.version>3.12.0</spotless.plugin.version>
+    <surefire.plugin.version>3.7.0</surefire.plugin.version>
 
     <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/internals/testing.md -->
     <tests.suites>extended|cli|process|interop|kafka|deploy|soak|benchmark</tests.suites>
@@ -146,6 +145,8 @@
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</tests.jit>
     <!-- Huge pages save CPU time in virtual machines. Only JVMs for Linux know the option. -->
     <tests.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.pages>
+    <!-- The access that the launcher grants, so that tests use the same Netty buffers as the program -->
+    <tests.access>--add-opens=java.base/java.nio=ALL-UNNAMED --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</tests.access>
     <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to the soak suite. -->
     <tests.leakDetection>simple</tests.leakDetection>
     <tests.logLevel>error</tests.logLevel>
@@ -612,7 +613,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit-junit6</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>
@@ -713,7 +714,7 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf.plugin.version}</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
             <failOnMissingSources>false</failOnMissingSources>
           </configuration>
           <executions>
@@ -772,7 +773,7 @@
             <reportsDirectory>${tests.reports}</reportsDirectory>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>@{argLine} ${tests.jit} ${tests.pages} -XX:MetaspaceSize=128m -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
+            <argLine>@{argLine} ${tests.jit} ${tests.pages} -XX:MetaspaceSize=128m -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC ${tests.access}</argLine>
             <!-- These select the developer's own cluster, which no test may use -->
             <excludedEnvironmentVariables>DAYBOOK_CONFIG,DAYBOOK_METADATA,DAYBOOK_METADATA_URI</excludedEnvironmentVariables>
             <environmentVariables>
@@ -817,10 +818,10 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>

@@ -16,17 +16,6 @@
     <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
   </properties>
 
-  <dependencyManagement>
-    <dependencies>
-      <dependency>
-        <!-- Only S3Proxy uses it here, and needs a newer version than the other modules have -->
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
-      </dependency>
-    </dependencies>
-  </dependencyManagement>
-
   <dependencies>
     <dependency>
       <!-- Comes with the client, which may be the shaded one -->

@@ -66,6 +66,7 @@
 
   <properties>
     <stock.bookkeeper.version>4.17.3</stock.bookkeeper.version>
+    <stock.rocksdb.version>9.9.3</stock.rocksdb.version>
     <stock.netty.version>4.1.130.Final</stock.netty.version>
   </properties>
 
@@ -86,7 +87,6 @@
             <configuration>
               <skip>${skipTests}</skip>
               <outputDirectory>${project.basedir}/target/stock-lib</outputDirectory>
-              <silent>true</silent>
               <artifactItems>
                 <artifactItem>
                   <groupId>org.apache.bookkeeper</groupId>
@@ -111,7 +111,7 @@
                 <artifactItem>
                   <groupId>org.rocksdb</groupId>
                   <artifactId>rocksdbjni</artifactId>
-                  <version>${rocksdb.version}</version>
+                  <version>${stock.rocksdb.version}</version>
                   <classifier>${rocksdb.classifier}</classifier>
                 </artifactItem>
                 <artifactItem>

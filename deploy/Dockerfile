@@ -1,5 +1,5 @@
 # ./daybook package && docker build -t daybook:VERSION -f deploy/Dockerfile dist/target/packages
-FROM eclipse-temurin:17-jre-noble
+FROM eclipse-temurin:25-jre-noble
 
 # The health checks in compose.yaml need curl.
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/*

@@ -13,7 +13,7 @@ app=$root/dist/target/app
 stamp=$app/stamp
 
 find_maven() {
-    [ -x "$home/bin/javac" ] || fail "building needs a JDK, but $home has no javac; install a JDK 17 or later, or set JAVA_HOME."
+    [ -x "$home/bin/javac" ] || fail "building needs a JDK, but $home has no javac; install a JDK 25 or later, or set JAVA_HOME."
     mkdir -p "$app" 2>/dev/null
     for each in "$app" "$app/lock"; do
         [ -w "$each" ] || { [ "$each" != "$app" ] && [ ! -e "$each" ]; } ||
@@ -21,13 +21,13 @@ find_maven() {
     done
     JAVA_HOME=$home
     export JAVA_HOME
-    command -v mvn >/dev/null 2>&1 || fail "building needs Maven 3.8 or later, but no mvn is on the PATH; install it."
+    command -v mvn >/dev/null 2>&1 || fail "building needs Maven 3.10 or later, but no mvn is on the PATH; install it."
     version=$(mvn -v 2>/dev/null | sed -n 's/.*Apache Maven \([0-9][0-9.]*\).*/\1/p' | head -n 1)
     major=${version%%.*}
     minor=${version#*.}
     minor=${minor%%.*}
-    if [ "${major:-0}" -lt 3 ] || { [ "$major" -eq 3 ] && [ "${minor:-0}" -lt 8 ]; }; then
-        fail "building needs Maven 3.8 or later, but mvn is ${version:-of unknown version}."
+    if [ "${major:-0}" -lt 3 ] || { [ "$major" -eq 3 ] && [ "${minor:-0}" -lt 10 ]; }; then
+        fail "building needs Maven 3.10 or later, but mvn is ${version:-of unknown version}."
     fi
 }
 
@@ -147,7 +147,8 @@ archive_classes() {
     jars=$app/$lib
     class_path
     name_archive
-    if ! "$java" "@$conf/jvm.options" -XX:TieredStopAtLevel=1 "-Djava.library.path=$jars/native" \
+    # shellcheck disable=SC2086
+    if ! "$java" "@$conf/jvm.options" $native_access -XX:TieredStopAtLevel=1 "-Djava.library.path=$jars/native" \
         "-XX:DumpLoadedClassList=$jars/classes.new" io.daybook.cli.ClassArchiveWarmup >>"$log" 2>&1 </dev/null; then
         say "the training run for the class cache failed, so commands start more slowly; see $log"
         return
@@ -170,8 +171,9 @@ run_micro() {
         fail "the build failed; the full log is $log"
     fi
     unlock
-    # Like the launcher, let Netty use Unsafe, which it avoids by default on Java 25. JMH's forks inherit the option.
-    exec "$java" -Dio.netty.noUnsafe=false -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
+    # JMH's forks inherit the options.
+    # shellcheck disable=SC2086
+    exec "$java" $native_access -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
 }
 
 # Copies the sources to the directory $1, without earlier build output and with uniform permissions, which jars record.

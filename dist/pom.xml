@@ -176,7 +176,7 @@
                     <additionalDependency>
                       <groupId>org.junit.platform</groupId>
                       <artifactId>junit-platform-commons</artifactId>
-                      <version>${junit.platform.version}</version>
+                      <version>${junit.version}</version>
                     </additionalDependency>
                     <additionalDependency>
                       <groupId>org.apiguardian</groupId>

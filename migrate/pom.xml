@@ -14,7 +14,7 @@
 
   <properties>
     <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
-    <distributedlog.version>4.18.0</distributedlog.version>
+    <distributedlog.version>4.18.2</distributedlog.version>
   </properties>
 
   <dependencies>

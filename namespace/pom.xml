@@ -77,7 +77,6 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <outputFile>${project.build.testOutputDirectory}/client-class-path.txt</outputFile>
-              <silent>true</silent>
             </configuration>
           </execution>
         </executions>

@@ -28,7 +28,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <scope>compile</scope>
+      <scope>provided</scope><!-- the application chooses JUnit 5 or 6 -->
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>

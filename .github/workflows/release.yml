@@ -26,10 +26,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
+      - uses: ./.github/actions/build-tools
       - name: Build the packages
         run: |
           ./daybook package

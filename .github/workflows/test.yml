@@ -1,4 +1,4 @@
-# Runs .ci/run on both JDKs. The other workflows call this one.
+# Runs .ci/run. The other workflows call this one.
 name: Test
 
 on:
@@ -14,13 +14,8 @@ permissions:
 
 jobs:
   test:
-    name: JDK ${{ matrix.java }}
     runs-on: ubuntu-24.04
     timeout-minutes: 240
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 25]
     # .ci/run installs Debian's packages. The deploy suite needs root, and creates network and mount namespaces.
     container:
       image: debian:12
@@ -32,20 +27,20 @@ jobs:
       LANG: C.UTF-8
     steps:
       # Without Git, the checkout would have no history.
-      - name: Install Git and Maven
+      - name: Install Git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git maven openssl procps python3 unzip
+          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libatomic1 openssl procps python3 unzip
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           # Tests build earlier commits.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: ./.github/actions/build-tools
+      - uses: actions/setup-node@v5
         with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: /root/.m2/repository
@@ -63,5 +58,5 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: reports of JDK ${{ matrix.java }} ${{ inputs.arguments }}
+          name: reports ${{ inputs.arguments }}
           path: target/tests

@@ -42,7 +42,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <scope>compile</scope>
+      <scope>provided</scope><!-- the application chooses JUnit 5 or 6 -->
     </dependency>
   </dependencies>
 

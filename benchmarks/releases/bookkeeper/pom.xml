@@ -13,12 +13,12 @@
     <dependency>
       <groupId>org.apache.bookkeeper</groupId>
       <artifactId>bookkeeper-server</artifactId>
-      <version>4.18.0</version>
+      <version>4.18.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.distributedlog</groupId>
       <artifactId>distributedlog-core</artifactId>
-      <version>4.18.0</version>
+      <version>4.18.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
@@ -32,7 +32,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <configuration>
           <includeScope>runtime</includeScope>
         </configuration>

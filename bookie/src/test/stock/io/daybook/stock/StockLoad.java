@@ -143,7 +143,7 @@ public final class StockLoad {
     private void read() {
         Map<Long, Integer> all = ledgers();
         List<Long> ids = List.copyOf(all.keySet());
-        for (long ledger : List.of(ids.get(random.nextInt(ids.size())), ids.get(ids.size() - 1))) {
+        for (long ledger : List.of(ids.get(random.nextInt(ids.size())), ids.getLast())) {
             reads++;
             try (LedgerHandle handle = client.openLedgerNoRecovery(ledger, DigestType.CRC32C, PASSWORD)) {
                 // The last entry of an open ledger is not readable until the next add carries its LAC.

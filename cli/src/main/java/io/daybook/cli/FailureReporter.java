@@ -156,7 +156,7 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         rejectMisleadingBooleans(parsed);
         Remedies remedies = new Remedies(parsed, model);
         List<CommandLine> commands = parsed.asCommandLineList();
-        CommandSpec command = commands.get(commands.size() - 1).getCommandSpec();
+        CommandSpec command = commands.getLast().getCommandSpec();
         for (CommandSpec mixin : command.mixins().values()) {
             if (mixin.userObject() instanceof OutputOptions output) {
                 output.rewriteText(remedies::complete);

@@ -143,7 +143,7 @@ class BookieFilesTest {
     @Test
     void distinguishesATornWriteFromDataLoss() throws IOException {
         List<String> lines = inspect("journal").assertSucceeded(0).lines();
-        String[] end = lines.get(lines.size() - 1).split(" +");
+        String[] end = lines.getLast().split(" +");
         Path journal = directory.resolve("bookie-0/journal/journal-000000000%s.log".formatted(end[1]));
 
         // Corrupt the checksum of the last group, which has no records.

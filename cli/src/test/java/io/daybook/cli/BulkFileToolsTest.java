@@ -224,7 +224,7 @@ class BulkFileToolsTest {
             }
         }
         // Overwrite the first records of the file.
-        Path file = linked.get(linked.size() - 1);
+        Path file = linked.getLast();
         try (RandomAccessFile damaged = new RandomAccessFile(file.toFile(), "rw")) {
             damaged.seek(4096 + 64);
             damaged.write(new byte[8192]);

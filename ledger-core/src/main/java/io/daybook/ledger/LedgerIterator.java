@@ -28,7 +28,7 @@ final class LedgerIterator implements Iterator<LedgerId> {
                             LedgerException.Outcome.NOT_APPLIED,
                             "the thread was interrupted while it listed the ledgers",
                             e));
-            next = ids.isEmpty() ? -1 : ids.get(ids.size() - 1).value() + 1;
+            next = ids.isEmpty() ? -1 : ids.getLast().value() + 1;
             page = ids.iterator();
         }
         return page.hasNext();

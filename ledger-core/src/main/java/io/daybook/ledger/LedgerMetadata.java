@@ -151,7 +151,7 @@ public record LedgerMetadata(
 
     /** Returns the last fragment, which receives new entries while the ledger is open. */
     public Fragment lastFragment() {
-        return fragments.get(fragments.size() - 1);
+        return fragments.getLast();
     }
 
     /** Returns the fragment that contains {@code entryId}. */
@@ -210,8 +210,8 @@ public record LedgerMetadata(
      */
     public LedgerMetadata withClosed(long last, long bytes) {
         List<Fragment> kept = new ArrayList<>(fragments);
-        while (kept.size() > 1 && kept.get(kept.size() - 1).firstEntry() > last) {
-            kept.remove(kept.size() - 1);
+        while (kept.size() > 1 && kept.getLast().firstEntry() > last) {
+            kept.removeLast();
         }
         return copy(LedgerState.CLOSED, kept, last, bytes, creationToken, custom);
     }

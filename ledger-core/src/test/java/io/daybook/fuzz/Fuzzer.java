@@ -78,7 +78,7 @@ public final class Fuzzer {
 
     private void tryAll(int inputs) {
         inputStartCpuNanos = THREADS.getCurrentThreadCpuTime();
-        threadId = Thread.currentThread().getId();
+        threadId = Thread.currentThread().threadId();
         for (byte[] input : target.regressions()) {
             attempt(input, "a regression input");
         }

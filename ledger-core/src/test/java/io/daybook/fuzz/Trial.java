@@ -45,7 +45,7 @@ final class Trial {
     }
 
     private static @Nullable Throwable runOnce(Target target, byte[] input, String origin) {
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         long allocated = THREADS.getThreadAllocatedBytes(thread);
         Throwable rejection;
         try {

@@ -105,12 +105,12 @@ public record PlantedBug(String scenario, String name, String rules, String desc
 
     private static PlantedBug last(List<PlantedBug> bugs, String line) {
         Check.argument(!bugs.isEmpty(), "\"%s\" comes before the heading of the first bug", line);
-        return bugs.get(bugs.size() - 1);
+        return bugs.getLast();
     }
 
     private static Change change(List<PlantedBug> bugs, String line) {
         List<Change> changes = last(bugs, line).changes;
         Check.argument(!changes.isEmpty(), "\"%s\" replaces nothing", line);
-        return changes.get(changes.size() - 1);
+        return changes.getLast();
     }
 }

@@ -41,7 +41,7 @@ final class SimZnode {
     /** Returns the current state, or null if the node does not exist. */
     @Nullable
     Node now() {
-        return states.isEmpty() ? null : states.get(states.size() - 1).node;
+        return states.isEmpty() ? null : states.getLast().node;
     }
 
     /** Returns the state as of {@code change}, or the oldest retained state if the history is too short. */

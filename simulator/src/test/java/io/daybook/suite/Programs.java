@@ -112,7 +112,7 @@ public final class Programs {
                                 .formatted(parts[0], parts[1], parts[2]));
             }
             Files.writeString(directory.resolve("pom.xml"), pom + "</dependencies></project>");
-            String goal = "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath";
+            String goal = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath";
             new ProcessBuilder(maven.toString(), "-B", "-q", goal, "-Dmdep.outputFile=" + result)
                     .directory(directory.toFile())
                     .redirectErrorStream(true)

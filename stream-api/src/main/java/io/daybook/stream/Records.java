@@ -65,12 +65,12 @@ public record Records(List<ReadRecord> records, boolean endOfStream, List<Gap> g
      */
     public long endOffset(long offset) {
         if (!batches.isEmpty()) {
-            return batches.get(batches.size() - 1).endOffset();
+            return batches.getLast().endOffset();
         }
         if (!records.isEmpty()) {
-            return records.get(records.size() - 1).offset() + 1;
+            return records.getLast().offset() + 1;
         }
-        return gaps.isEmpty() ? offset : gaps.get(gaps.size() - 1).to();
+        return gaps.isEmpty() ? offset : gaps.getLast().to();
     }
 
     @Override

@@ -80,7 +80,7 @@ final class CompatibilityWith8c77e2afTest {
     private static void checkJournalHasRecordsAndUnusedFile(BookieConfig config) throws IOException {
         try (StoppedBookie bookie = StoppedBookie.open(config)) {
             JournalInspection journal = JournalInspection.run(bookie, config.journal(), null);
-            FileSummary newest = journal.files().get(journal.files().size() - 1);
+            FileSummary newest = journal.files().getLast();
 
             assertThat(journal.end().records()).isGreaterThan(2 * ENTRIES);
             assertThat(newest.file()).isGreaterThan(journal.end().file());

@@ -82,7 +82,7 @@ final class DaybookCommandCheck {
                 .toList();
         configuration.checkSettings(values(words, "--set"));
         List<CommandLine> commands = ArgumentParser.parse(PROGRAM, words).asCommandLineList();
-        CommandLine command = commands.get(commands.size() - 1);
+        CommandLine command = commands.getLast();
         requireAllMatched(command);
         if (command.getCommandName().equals("test")) {
             command.getParseResult()

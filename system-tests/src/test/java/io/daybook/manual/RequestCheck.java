@@ -73,7 +73,7 @@ final class RequestCheck {
     }
 
     static void checkGrpcurl(List<String> arguments) throws IOException {
-        String name = arguments.get(arguments.size() - 1);
+        String name = arguments.getLast();
         MethodDescriptor method = AppendRequest.getDescriptor().getFile().getServices().stream()
                 .flatMap(service -> service.getMethods().stream())
                 .filter(each -> each.getFullName().equals(name.replace('/', '.')))

@@ -218,9 +218,7 @@ class DistributedLogMigrationTest {
 
     private void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what).pollInSameThread().atMost(Duration.ofMinutes(5)).until(() -> {
-            assertThat(copiers.get(copiers.size() - 1).isAlive())
-                    .as(copierOutput())
-                    .isTrue();
+            assertThat(copiers.getLast().isAlive()).as(copierOutput()).isTrue();
             return condition.call();
         });
     }

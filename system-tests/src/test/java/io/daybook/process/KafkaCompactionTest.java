@@ -101,7 +101,7 @@ final class KafkaCompactionTest {
     void streamsRestoresEveryCountAfterKillsDuringCompaction() throws Exception {
         String classPath = sandbox.compile(
                 "WordCount.java",
-                Programs.classPath("org.apache.kafka:kafka-streams:4.3.1", KafkaEcosystemTest.LOGGER));
+                Programs.classPath("org.apache.kafka:kafka-streams:4.4.0", KafkaEcosystemTest.LOGGER));
         Path log = directory.resolve("streams.log");
         sandbox.createTopic("lines", 1);
         sandbox.createTopic("counts", 1);

@@ -160,7 +160,7 @@ class KafkaEcosystemTest {
     }
 
     private String tool(String input, String line) throws Exception {
-        String classPath = Programs.classPath("org.apache.kafka:kafka-tools:4.3.1", LOGGER);
+        String classPath = Programs.classPath("org.apache.kafka:kafka-tools:4.4.0", LOGGER);
         String[] words = ("org.apache.kafka.tools." + line + " --bootstrap-server " + sandbox.broker()).split(" ");
         return sandbox.run(input, KafkaSandbox.java(classPath, words));
     }
@@ -203,7 +203,7 @@ class KafkaEcosystemTest {
     /** Returns the command that runs a distributed worker of Connect. */
     static List<String> connectWorker(KafkaSandbox sandbox, Path directory) throws Exception {
         String classPath = Programs.classPath(
-                "org.apache.kafka:connect-runtime:4.3.1", "org.apache.kafka:connect-file:4.3.1", LOGGER);
+                "org.apache.kafka:connect-runtime:4.4.0", "org.apache.kafka:connect-file:4.4.0", LOGGER);
 
         Path settings = Files.writeString(directory.resolve("connect.properties"), """
                 bootstrap.servers=%s
@@ -248,7 +248,7 @@ class KafkaEcosystemTest {
     @Test
     void restoresACountOfKafkaStreamsFromItsChangelog() throws Exception {
         String classPath =
-                sandbox.compile("WordCount.java", Programs.classPath("org.apache.kafka:kafka-streams:4.3.1", LOGGER));
+                sandbox.compile("WordCount.java", Programs.classPath("org.apache.kafka:kafka-streams:4.4.0", LOGGER));
         Path log = directory.resolve("streams.log");
         sandbox.createTopic("lines", 3);
         sandbox.createTopic("counts", 1);

@@ -294,7 +294,7 @@ final class KafkaFailoverTest {
                 System.out.printf(
                         "%20s",
                         each.get(each.size() / 2).toMillis() + " / "
-                                + each.get(each.size() - 1).toMillis());
+                                + each.getLast().toMillis());
             }
         });
         System.out.println();

@@ -55,8 +55,8 @@ final class KafkaMigrationGuide {
 
     private static void writeLaunchers(Path bin) throws IOException, InterruptedException {
         String classPath = Programs.classPath(
-                "org.apache.kafka:connect-mirror:4.3.1",
-                "org.apache.kafka:kafka-tools:4.3.1",
+                "org.apache.kafka:connect-mirror:4.4.0",
+                "org.apache.kafka:kafka-tools:4.4.0",
                 "org.slf4j:slf4j-simple:1.7.36");
         for (var launcher : LAUNCHERS.entrySet()) {
             String java = String.join("' '", KafkaSandbox.java(classPath, "-XX:+UseSerialGC", launcher.getValue()));

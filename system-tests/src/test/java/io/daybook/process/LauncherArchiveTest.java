@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class LauncherArchiveTest {
     /** Selects a JDK that counts its dumps in a file, and otherwise prints whether it was given an archive. */
     private static final String FAKE_JDK = """
-            mkdir -p jdk/bin jdk/lib && echo 'JAVA_VERSION="17.0.1"' >jdk/release && : >jdk/lib/modules
+            mkdir -p jdk/bin jdk/lib && echo 'JAVA_VERSION="25.0.1"' >jdk/release && : >jdk/lib/modules
             cat >jdk/bin/java <<'END'
             #!/bin/sh
             for option; do case $option in -XX:SharedArchiveFile=*) archive=${option#*=} ;; esac; done

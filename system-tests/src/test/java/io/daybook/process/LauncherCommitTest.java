@@ -23,9 +23,9 @@ final class LauncherCommitTest {
             unset $(git rev-parse --local-env-vars)
             export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
             top=$PWD
-            mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release && touch jdk/bin/javac
+            mkdir -p jdk/bin && echo 'JAVA_VERSION="25.0.1"' >jdk/release && touch jdk/bin/javac
             printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java
-            printf '#!/bin/sh\\necho Apache Maven 3.9.0; mkdir -p dist/target/quick/stage/lib\\n' >jdk/bin/mvn
+            printf '#!/bin/sh\\necho Apache Maven 3.10.0; mkdir -p dist/target/quick/stage/lib\\n' >jdk/bin/mvn
             chmod +x jdk/bin/*
             commit() {
                 git add -A && git -c user.name=test -c user.email= commit -q --allow-empty -m change

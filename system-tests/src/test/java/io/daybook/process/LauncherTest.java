@@ -117,20 +117,21 @@ class LauncherTest {
     }
 
     @Test
-    void enablesConsoleOfNewerJdksOnlyOnTerminal() throws Exception {
+    void refusesAnOlderJava() throws Exception {
         ScriptResult ran = run("""
-                mkdir -p jdk/bin && echo 'JAVA_VERSION="22.0.1"' >jdk/release
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="21.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 JAVA_HOME=$PWD/jdk exec checkout/daybook --version
                 """);
 
-        assertThat(ran.output()).contains("-Djdk.console=java.base ");
+        assertThat(ran.output()).isEmpty();
+        assertThat(ran.errors()).contains("Java 25 or later is needed", "is 21.0.1", "JAVA_HOME");
     }
 
     @Test
     void appliesTheBookieOptionsUnlessTheUserChoosesAHeap() throws Exception {
         ScriptResult ran = run("""
-                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="25.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 export JAVA_HOME=$PWD/jdk
                 DAYBOOK_JAVA_OPTS= checkout/daybook bookie start
@@ -149,7 +150,7 @@ class LauncherTest {
     @Test
     void tunesTheJvmOnlyForShortCommandsAndKeepsTheUsersChoice() throws Exception {
         ScriptResult ran = run("""
-                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="25.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 export JAVA_HOME=$PWD/jdk DAYBOOK_JAVA_OPTS=
                 for command in '' --version 'stream list' 'stream read --help'; do checkout/daybook $command; done
@@ -170,7 +171,7 @@ class LauncherTest {
     @Test
     void choosesTheSameJvmOptionsWhereverTheOutputOptionStands() throws Exception {
         ScriptResult ran = run("""
-                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="25.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 export JAVA_HOME=$PWD/jdk DAYBOOK_JAVA_OPTS=
                 for command in '-o json stream list' 'stream --output=json ls' '-ojson stream append a' \\

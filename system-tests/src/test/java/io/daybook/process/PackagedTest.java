@@ -196,6 +196,7 @@ class PackagedTest {
         ScriptResult ran = LauncherTest.run(directory, """
                 cd empty/daybook-* && bin/daybook --archive-classes &&
                 "$JAVA_HOME/bin/java" @conf/jvm.options -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=loaded \\
+                    --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \\
                     -cp 'lib/*' io.daybook.cli.ClassArchiveWarmup >&2 &&
                 grep -E '^(io|org|com|picocli)/' loaded | cut -d ' ' -f 1
                 """);

@@ -1,6 +1,7 @@
 package io.daybook.testkit;
 
 import io.daybook.namespace.Daybook;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * The JUnit extension behind {@link DaybookTest}. It starts one cluster for each requested number of bookies, and opens
  * one connection for each test.
  */
-// JUnit releases before 5.13 close only a CloseableResource, not an AutoCloseable.
+// JUnit 5 lacks Store.computeIfAbsent, and before 5.13 it closes only a CloseableResource, not an AutoCloseable.
 @SuppressWarnings("deprecation")
 final class DaybookExtension implements ParameterResolver, AfterEachCallback, TestExecutionExceptionHandler {
     private static final Namespace STORE = Namespace.create(DaybookExtension.class);
@@ -50,12 +51,12 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
         if (parameter.getParameter().getType() == TestCluster.class) {
             return cluster;
         }
-        return context.getStore(STORE)
+        Connection connection = context.getStore(STORE)
                 .getOrComputeIfAbsent(
                         Connection.class,
                         none -> new Connection(cluster.connect("test-" + NAMESPACES.incrementAndGet())),
-                        Connection.class)
-                .daybook();
+                        Connection.class);
+        return Objects.requireNonNull(connection).daybook();
     }
 
     /** Returns the cluster of the test's class, and starts it on first use. */
@@ -63,10 +64,10 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
         int bookies = findAnnotation(context)
                 .orElseThrow(() -> new IllegalStateException("a test needs @DaybookTest on its class to get a cluster"))
                 .bookies();
-        return context.getRoot()
+        RunningCluster running = context.getRoot()
                 .getStore(STORE)
-                .getOrComputeIfAbsent(bookies, n -> new RunningCluster(TestCluster.start(n)), RunningCluster.class)
-                .cluster();
+                .getOrComputeIfAbsent(bookies, n -> new RunningCluster(TestCluster.start(n)), RunningCluster.class);
+        return Objects.requireNonNull(running).cluster();
     }
 
     /**

@@ -121,7 +121,7 @@ record ChainPlan(
 
     /** Returns the offset after the last segment, or {@code otherwise} if there is none. */
     long endOffset(long otherwise) {
-        return links.isEmpty() ? otherwise : links.get(links.size() - 1).endOffset();
+        return links.isEmpty() ? otherwise : links.getLast().endOffset();
     }
 
     private static final class Chain {
@@ -243,7 +243,7 @@ record ChainPlan(
         /** Makes the chain end where {@code next} starts, or returns why that is not safe. */
         private @Nullable String connect(FoundSegment next) {
             long start = next.startOffset();
-            Link previous = links.isEmpty() ? null : links.get(links.size() - 1);
+            Link previous = links.isEmpty() ? null : links.getLast();
             FoundSegment before = previous == null ? null : previous.segment();
             if (before != null && !next.isFinal() && next.epoch() < before.epoch()) {
                 return "segment %d has epoch %d, but follows a segment of epoch %d"
@@ -317,7 +317,7 @@ record ChainPlan(
          */
         private void addLost(long offset, FoundSegment next) {
             long nextSeq = next.firstSeq();
-            Link previous = links.isEmpty() ? null : links.get(links.size() - 1);
+            Link previous = links.isEmpty() ? null : links.getLast();
             if (previous != null && previous.seq() + 1 == nextSeq) {
                 links.set(
                         links.size() - 1,
@@ -348,7 +348,7 @@ record ChainPlan(
 
         /** Makes sure that no offset is used again that a ledger has, or that a missing successor may have. */
         void coverKnownOffsets() {
-            Link last = links.isEmpty() ? null : links.get(links.size() - 1);
+            Link last = links.isEmpty() ? null : links.getLast();
             End lastEntry = last == null ? null : last.end();
             long offset = Math.max(knownEnd > end && !kept.isEmpty() ? knownEnd : end, head);
             long sealed = evidence.archived().sealedOffset();
@@ -378,7 +378,7 @@ record ChainPlan(
         }
 
         ChainPlan finish() {
-            Link last = links.isEmpty() ? null : links.get(links.size() - 1);
+            Link last = links.isEmpty() ? null : links.getLast();
             End lastEntry = last == null ? null : last.end();
             TailState tail = tail();
             List<Link> retained = new ArrayList<>();

@@ -125,7 +125,7 @@ record FoundSegment(
 
     /** Returns the last possible end. The ledger must be {@linkplain #isPresent present}. */
     End lastEnd() {
-        return ends.get(ends.size() - 1);
+        return ends.getLast();
     }
 
     long startOffset() {

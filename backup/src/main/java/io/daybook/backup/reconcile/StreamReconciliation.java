@@ -442,9 +442,8 @@ final class StreamReconciliation {
     }
 
     private Promise<Void> store(StreamMetadata before, RestoreMutations.Rebuilt rebuilt) {
-        long listedSeq = before.segments().isEmpty()
-                ? 0
-                : before.segments().get(before.segments().size() - 1).seq();
+        long listedSeq =
+                before.segments().isEmpty() ? 0 : before.segments().getLast().seq();
         int count = (int) rebuilt.segments().stream()
                         .filter(segment -> segment.firstSeq() <= listedSeq)
                         .count()

@@ -21,8 +21,9 @@ public final class ThreadCpuTime {
         Thread measured = thread;
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         // The JVM reports -1 for a thread that has ended, but a counter must not decrease.
-        long nanos =
-                measured != null && threads.isThreadCpuTimeSupported() ? threads.getThreadCpuTime(measured.getId()) : 0;
+        long nanos = measured != null && threads.isThreadCpuTimeSupported()
+                ? threads.getThreadCpuTime(measured.threadId())
+                : 0;
         return TimeUnit.NANOSECONDS.toMillis(lastNanos.accumulateAndGet(nanos, Math::max));
     }
 }

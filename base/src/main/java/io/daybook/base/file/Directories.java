@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * Creates directories and resolves directory settings. A symbolic link to a directory is accepted as a directory,
- * whereas {@link Files#createDirectories} rejects it before Java 17.0.14.
+ * and the error for a dangling link names its target.
  */
 public final class Directories {
     private Directories() {}

@@ -64,8 +64,7 @@ final class DirectoryListings {
             }
         }
         return new ObjectStore.Page(
-                items,
-                unvisited.isEmpty() ? null : suspend(items.get(items.size() - 1).key(), unvisited));
+                items, unvisited.isEmpty() ? null : suspend(items.getLast().key(), unvisited));
     }
 
     /** Returns all directories directly below {@code prefix} in one page. */

@@ -28,7 +28,7 @@ public record FileRanges(FileChannel channel, List<Range> ranges, Runnable onRel
     public static List<Range> spans(List<Range> ranges) {
         List<Range> spans = new ArrayList<>();
         for (Range next : ranges) {
-            Range last = spans.isEmpty() ? null : spans.get(spans.size() - 1);
+            Range last = spans.isEmpty() ? null : spans.getLast();
             if (last != null && next.position() - last.end() <= GAP_BYTES_MAX) {
                 spans.set(spans.size() - 1, new Range(last.position(), (int) (next.end() - last.position())));
             } else {

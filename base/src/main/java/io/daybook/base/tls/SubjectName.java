@@ -104,7 +104,7 @@ final class SubjectName {
             throw unusable(subject, "has no common name (CN)");
         }
         int first = names.get(0).rdn();
-        int last = names.get(names.size() - 1).rdn();
+        int last = names.getLast().rdn();
         int leaf = first != last && isReversed(subject, attributes, names.size()) ? first : last;
         List<String> values = names.stream()
                 .filter(name -> name.rdn() == leaf)
@@ -158,7 +158,7 @@ final class SubjectName {
     /** Returns whether the root is at the end. A subject that has only common names is taken to follow X.501. */
     private static boolean isReversed(X500Principal subject, List<Attribute> attributes, int commonNames) {
         int order = levelOf(attributes.get(0).rdn(), attributes)
-                .compareTo(levelOf(attributes.get(attributes.size() - 1).rdn(), attributes));
+                .compareTo(levelOf(attributes.getLast().rdn(), attributes));
         if (order == 0 && commonNames < attributes.size()) {
             throw ambiguous(subject);
         }

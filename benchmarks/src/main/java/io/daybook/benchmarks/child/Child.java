@@ -61,9 +61,7 @@ public final class Child {
     /** Returns the last line of the log file, for use in error messages. */
     public String lastLogLine() throws IOException {
         List<String> lines = log();
-        return lines.isEmpty()
-                ? "its log is empty"
-                : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
+        return lines.isEmpty() ? "its log is empty" : lines.getLast().replaceFirst("^daybook: ", "");
     }
 
     /** Returns the first line of the log file that names an exception or an error, or else its last line. */

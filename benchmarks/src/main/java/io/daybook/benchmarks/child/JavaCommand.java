@@ -19,7 +19,7 @@ public record JavaCommand(List<String> options, String classPath, String main, L
             "-Dio.netty.tryReflectionSetAccessible=true",
             "--add-opens=java.base/java.nio=ALL-UNNAMED");
 
-    /** The options that the launcher adds on Java 24 or later. Without them, Netty uses slower buffers on Java 25. */
+    /** The options that the launcher adds. Without them, Netty uses slower buffers. */
     private static final List<String> NATIVE_ACCESS =
             List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
 
@@ -61,9 +61,7 @@ public record JavaCommand(List<String> options, String classPath, String main, L
     List<String> line() {
         List<String> line = new ArrayList<>(IGNORE_SIGINT);
         line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        if (Runtime.version().feature() >= 24) {
-            line.addAll(NATIVE_ACCESS);
-        }
+        line.addAll(NATIVE_ACCESS);
         line.addAll(options);
         line.addAll(List.of("-cp", classPath, ExitWithParent.class.getName(), main));
         line.addAll(args);

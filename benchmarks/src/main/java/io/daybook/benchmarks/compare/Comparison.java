@@ -149,12 +149,7 @@ public final class Comparison {
         }
         ratios.sort(null);
         return new Row(
-                figure,
-                median(daybookValues),
-                median(peerValues),
-                median(ratios),
-                ratios.get(0),
-                ratios.get(ratios.size() - 1));
+                figure, median(daybookValues), median(peerValues), median(ratios), ratios.get(0), ratios.getLast());
     }
 
     private static boolean allHave(List<Map<String, Object>> runs, Figure figure) {

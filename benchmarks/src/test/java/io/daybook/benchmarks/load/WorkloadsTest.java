@@ -143,7 +143,7 @@ class WorkloadsTest {
         }
 
         target.tamper(records -> {
-            records.get(records.size() - 1)[50]++;
+            records.getLast()[50]++;
             return records;
         });
         for (Workload work : List.of(new WriteLoad(), new ReadLoad(), new MixedLoad(), new RecoveryLoad())) {

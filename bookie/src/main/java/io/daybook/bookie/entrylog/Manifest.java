@@ -34,7 +34,7 @@ record Manifest(long sequence, long nextNumber, boolean suspect, long settled, L
     Manifest with(List<ListedFile> more) {
         List<ListedFile> all = new ArrayList<>(files);
         all.addAll(more);
-        long next = Math.max(nextNumber, more.get(more.size() - 1).number() + 1);
+        long next = Math.max(nextNumber, more.getLast().number() + 1);
         return new Manifest(sequence + 1, next, suspect, settled, all);
     }
 

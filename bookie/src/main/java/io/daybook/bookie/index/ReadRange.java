@@ -28,6 +28,6 @@ public record ReadRange(List<EntryRun> runs, long firstEntry, long lastEntry) {
 
     /** Returns the total length of the blocks in bytes. */
     public int length() {
-        return Math.toIntExact(runs.get(runs.size() - 1).blockEnd() - offset());
+        return Math.toIntExact(runs.getLast().blockEnd() - offset());
     }
 }

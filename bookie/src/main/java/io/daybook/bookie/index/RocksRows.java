@@ -123,6 +123,8 @@ final class RocksRows implements Rows {
         LRUCache cache = new LRUCache(memory.bytes() / 2);
         BlockBasedTableConfig table = new BlockBasedTableConfig();
         table.setBlockCache(cache).setCacheIndexAndFilterBlocks(true);
+        // Earlier releases have RocksDB 9, which cannot read the newer default after a rollback.
+        table.setFormatVersion(6);
         Options options = new Options()
                 .setCreateIfMissing(true)
                 .setParanoidChecks(true)

@@ -62,8 +62,7 @@ final class BulkHandover {
 
     /** Requests a checkpoint that covers all runs so far. {@link #completeDueRequests} completes {@code result}. */
     void request(JournalFile current, Promise<JournalCheckpoint> result) {
-        long lastFinished =
-                finished.isEmpty() ? 0 : finished.get(finished.size() - 1).number();
+        long lastFinished = finished.isEmpty() ? 0 : finished.getLast().number();
         requests.add(new Request(runs.isEmpty() ? lastFinished : current.number(), result));
     }
 
@@ -74,7 +73,7 @@ final class BulkHandover {
 
     /** Returns whether a checkpoint is waiting for the journal to finish {@code current}. */
     boolean isWaitingFor(JournalFile current) {
-        return hasRequests() && requests.get(requests.size() - 1).afterFile() == current.number();
+        return hasRequests() && requests.getLast().afterFile() == current.number();
     }
 
     /** Completes the checkpoints whose files lie below {@code synced}, the end of the last durable group. */

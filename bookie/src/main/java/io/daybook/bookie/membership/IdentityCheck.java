@@ -411,10 +411,7 @@ final class IdentityCheck {
                 known);
         if (journals.size() != layout.allJournals().size()
                 || data.size() != layout.allData().size()) {
-            throw misplaced(
-                    layout.all().get(layout.all().size() - 1),
-                    "cannot be matched to a journal or storage directory",
-                    known);
+            throw misplaced(layout.all().getLast(), "cannot be matched to a journal or storage directory", known);
         }
         return Layout.of(journals, data);
     }

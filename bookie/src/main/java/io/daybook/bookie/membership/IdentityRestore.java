@@ -102,7 +102,7 @@ final class IdentityRestore {
                     own.forEach(directory ->
                             ids.put(directory.name(), directory.identity().directoryId()));
                     layout.all().forEach(path -> markIfMissing(DirectoryFiles.name(path), ids));
-                    long generation = own.get(own.size() - 1).identity().generation();
+                    long generation = own.getLast().identity().generation();
                     return write(
                             known,
                             IdentityCheck.cookie(bookie, layout, context.cluster()),

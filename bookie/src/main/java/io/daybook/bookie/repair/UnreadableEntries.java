@@ -141,7 +141,7 @@ final class UnreadableEntries {
             SortedMap<Integer, BookieId> empty = new TreeMap<>(replacements);
             empty.keySet().removeIf(slot -> replication.held(slot, range.getKey(), range.getValue() + 1) > 0);
             waiting.add(replaced(empty, fragment, range.getKey()));
-            pieces.add(waiting.get(waiting.size() - 1));
+            pieces.add(waiting.getLast());
             next = range.getValue() + 1;
         }
         if (next <= last || pieces.isEmpty()) {

@@ -192,7 +192,7 @@ public final class BookieProcess {
                 config.metadata(),
                 opened,
                 transport,
-                loops.get(loops.size() - 1),
+                loops.getLast(),
                 new SecureEntropy(),
                 metrics);
     }

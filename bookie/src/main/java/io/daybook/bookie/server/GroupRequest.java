@@ -218,7 +218,7 @@ final class GroupRequest {
         /** Starts the adds on the owner's loop. Borrows {@code frame}, which holds all entries of the request. */
         void send(ByteBuf frame) {
             int start = spans.get(0).offset();
-            Span last = spans.get(spans.size() - 1);
+            Span last = spans.getLast();
             if (last.offset() + last.size() - start == bytes) {
                 entries = frame.retainedSlice(start, bytes);
             } else {

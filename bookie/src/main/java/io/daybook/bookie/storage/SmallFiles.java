@@ -58,7 +58,7 @@ final class SmallFiles {
             stop();
             return null;
         }
-        newestFile = listed.get(listed.size() - 1).number();
+        newestFile = listed.getLast().number();
         selectedCount = created > 0 ? 1 : selectedCount + 1;
         return candidates.remove();
     }

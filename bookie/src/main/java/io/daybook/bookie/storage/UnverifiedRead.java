@@ -49,7 +49,7 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
             if (!query.asFile() && !ranges.isEmpty()) {
                 gapBytes += Math.min(
                         FileRanges.GAP_BYTES_MAX,
-                        records.position() - ranges.get(ranges.size() - 1).end());
+                        records.position() - ranges.getLast().end());
             }
             if (bytes > 0 && gapBytes + bytes + run.bytes() > query.bytesMax()) {
                 // A verified read would fetch this run from the disk, although it cannot send all of it.
@@ -72,7 +72,7 @@ record UnverifiedRead(long file, List<FileRanges.Range> ranges, int count, RunLa
     }
 
     private static void add(List<FileRanges.Range> ranges, FileRanges.Range next) {
-        FileRanges.Range previous = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1);
+        FileRanges.Range previous = ranges.isEmpty() ? null : ranges.getLast();
         if (previous != null && previous.end() == next.position()) {
             ranges.set(ranges.size() - 1, new FileRanges.Range(previous.position(), previous.length() + next.length()));
         } else {

@@ -153,7 +153,7 @@ final class WriteCache {
     }
 
     private ByteBuf lastChunk() {
-        return pooledChunks.get(pooledChunks.size() - 1);
+        return pooledChunks.getLast();
     }
 
     /** Applies an update to a ledger's state. */

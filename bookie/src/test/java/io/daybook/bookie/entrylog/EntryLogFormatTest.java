@@ -77,13 +77,13 @@ final class EntryLogFormatTest {
         JournalImage disk = new JournalImage();
         disk.files.put("f", many);
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long before = threads.getThreadAllocatedBytes(Thread.currentThread().getId());
+        long before = threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
 
         FileContents contents = disk.await(loop -> EntryLogFile.contents(disk, FILE, 5, null, loop));
 
         assertThat(contents.runs()).hasSizeGreaterThanOrEqualTo(2_000);
         // Allocating a buffer for each block would use twice as much.
-        assertThat(threads.getThreadAllocatedBytes(Thread.currentThread().getId()) - before)
+        assertThat(threads.getThreadAllocatedBytes(Thread.currentThread().threadId()) - before)
                 .isLessThan(64L << 20);
     }
 

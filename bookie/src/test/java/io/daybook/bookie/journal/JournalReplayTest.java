@@ -185,7 +185,7 @@ class JournalReplayTest {
             starts.add(group);
             return null;
         });
-        return (int) starts.get(starts.size() - 1).offset();
+        return (int) starts.getLast().offset();
     }
 
     @Test

@@ -375,7 +375,7 @@ final class BulkDataTest {
         assertThat(verify(2)).isNull();
 
         List<Path> files = bookie.adoptedFiles();
-        bookie.node.disk().flipBit(files.get(files.size() - 1), 50_000);
+        bookie.node.disk().flipBit(files.getLast(), 50_000);
         bookie.world.runFor(Duration.ofMinutes(90));
 
         assertThat(damaged).containsExactly(2L);

@@ -180,7 +180,7 @@ final class CompactionTest {
 
         assertThat(files(fixture))
                 .as("files with mostly deleted data are compacted")
-                .doesNotContain(before.get(before.size() - 1));
+                .doesNotContain(before.getLast());
         for (long entry = 0; entry < 40; entry++) {
             assertThat(fixture.bytes(1, entry)).isEqualTo(body(1, entry, 1, 4000));
         }

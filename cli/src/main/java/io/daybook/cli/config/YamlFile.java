@@ -209,7 +209,7 @@ final class YamlFile {
                     yaml.writeObjectFieldStart(section);
                 }
                 open = sections;
-                yaml.writeFieldName(names.get(names.size() - 1));
+                yaml.writeFieldName(names.getLast());
                 String value = Objects.requireNonNullElse(setting.value(), "");
                 if (setting.kind().equals("paths")) {
                     yaml.writeStartArray();

@@ -168,7 +168,7 @@ public final class DemoCommand implements Callable<Integer> {
     /** Crashes a bookie in the ensemble of the open segment: nothing is flushed, and its connections are reset. */
     private String crashOneBookie(EmbeddedBookies cluster, Connection connection, Namespace namespace) {
         List<StreamInfo.Segment> segments = namespace.describe(STREAM).join().segments();
-        LedgerId open = new LedgerId(segments.get(segments.size() - 1).ledger());
+        LedgerId open = new LedgerId(segments.getLast().ledger());
         BookieId bookie = connection
                 .ledgers()
                 .metadata(open)

@@ -219,7 +219,7 @@ public final class ProxyCommand extends CommandGroup {
                         return list(target);
                     } catch (CompletionException unreachable) {
                         // The proxy may have just stopped, so try the next one.
-                        if (each.equals(proxies.get(proxies.size() - 1))) {
+                        if (each.equals(proxies.getLast())) {
                             throw unreachable;
                         }
                     }

@@ -67,7 +67,7 @@ getent passwd daybook >/dev/null ||
     useradd --system --user-group --home-dir /var/lib/daybook --shell /usr/sbin/nologin daybook
 java_home=$(sed -n 's/^JAVA_HOME=//p' /etc/daybook/environment 2>/dev/null | tr -d "\"'")
 JAVA_HOME=${java_home:-${JAVA_HOME:-}} setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
-    fail "the user daybook cannot run Daybook; install Java 17 or later, or set JAVA_HOME in /etc/daybook/environment, and unpack the tarball where all users can read it, such as /opt"
+    fail "the user daybook cannot run Daybook; install Java 25 or later, or set JAVA_HOME in /etc/daybook/environment, and unpack the tarball where all users can read it, such as /opt"
 
 install -d -m 755 /etc/daybook /etc/daybook/tls
 for file in $changed; do

@@ -245,7 +245,7 @@ public final class LedgerIdGenerator {
     private Promise<LedgerId> nextLong(Loop loop) {
         return store.children(longRoot(), loop).thenCompose(names -> {
             List<String> blocks = names == null ? List.of() : blockNodes(names);
-            long last = blocks.isEmpty() ? 0 : blockNumber(blocks.get(blocks.size() - 1));
+            long last = blocks.isEmpty() ? 0 : blockNumber(blocks.getLast());
             // The last node may be named in non-ASCII digits by a client with another locale. Its ids may be in use, so
             // the next block is opened.
             return blocks.contains(BLOCK_PREFIX + LedgerTree.padded(last, 10))

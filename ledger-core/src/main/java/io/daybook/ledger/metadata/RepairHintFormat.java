@@ -96,7 +96,7 @@ final class RepairHintFormat {
     private static List<RepairHint> merged(List<RepairHint> sorted, long gapMax) {
         List<RepairHint> result = new ArrayList<>();
         for (RepairHint hint : sorted) {
-            RepairHint last = result.isEmpty() ? null : result.get(result.size() - 1);
+            RepairHint last = result.isEmpty() ? null : result.getLast();
             if (last != null
                     && last.fragment() == hint.fragment()
                     && last.slot() == hint.slot()

@@ -226,7 +226,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         for (FileRanges.Range range : ranges.subList(0, ranges.size() - 1)) {
             write(new LentRegion(body.channel(), range, () -> {}), 0);
         }
-        write(new LentRegion(body.channel(), ranges.get(ranges.size() - 1), body::release), bodySize);
+        write(new LentRegion(body.channel(), ranges.getLast(), body::release), bodySize);
         flushLater(4 + headSize + bodySize);
     }
 

@@ -57,7 +57,7 @@ class ChosenIdsTest {
         ids.forEach(this::create);
 
         List<Long> listed = new ArrayList<>();
-        for (List<LedgerId> page = pageFrom(0); !page.isEmpty(); page = pageFrom(listed.get(listed.size() - 1) + 1)) {
+        for (List<LedgerId> page = pageFrom(0); !page.isEmpty(); page = pageFrom(listed.getLast() + 1)) {
             page.forEach(id -> listed.add(id.value()));
         }
 

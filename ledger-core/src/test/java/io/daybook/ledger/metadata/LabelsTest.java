@@ -26,6 +26,7 @@ final class LabelsTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
+            quoteCharacter = '"',
             value = {
                 "Zone=a|'Zone=a' is not a valid label",
                 "zone=a,,rack=b|'' is not a valid label",

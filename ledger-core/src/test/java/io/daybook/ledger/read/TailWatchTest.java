@@ -164,7 +164,7 @@ final class TailWatchTest {
     void keepsLatencyLowWithOneDeadBookie(boolean inCallback) {
         List<Duration> delays = delays(inCallback, PAUSE, () -> cluster.kill("b2"));
 
-        assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(3));
+        assertThat(delays.getLast()).isLessThan(Duration.ofMillis(3));
     }
 
     @ParameterizedTest
@@ -174,7 +174,7 @@ final class TailWatchTest {
 
         assertThat(delays.get(delays.size() * 95 / 100)).isLessThan(Duration.ofMillis(3));
         // The latency is about the delay before the second poll.
-        assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(25));
+        assertThat(delays.getLast()).isLessThan(Duration.ofMillis(25));
     }
 
     @ParameterizedTest
@@ -182,6 +182,6 @@ final class TailWatchTest {
     void pollsOtherBookiesWhenLongPollOfIdleLedgerHangs(boolean inCallback) {
         List<Duration> delays = delays(inCallback, LONG_PAUSE, () -> cluster.bookies.fake("b2").silent = true);
 
-        assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(70));
+        assertThat(delays.getLast()).isLessThan(Duration.ofMillis(70));
     }
 }

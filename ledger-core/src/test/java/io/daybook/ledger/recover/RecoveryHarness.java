@@ -87,7 +87,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     }
 
     LedgerMetadata lastWrite() {
-        return writes.get(writes.size() - 1);
+        return writes.getLast();
     }
 
     void fenced(int slot, long lastEntry, long lac) {
@@ -115,7 +115,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
 
     /** Responds to the latest bulk read with this many entries. */
     void delivered(int copies) {
-        deliver(bulks.get(bulks.size() - 1), copies);
+        deliver(bulks.getLast(), copies);
     }
 
     void deliver(Bulk to, int copies) {

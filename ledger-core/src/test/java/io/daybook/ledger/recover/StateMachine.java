@@ -80,7 +80,7 @@ public final class StateMachine<M extends StateMachine.Driven> {
                 refused = true;
             }
             for (String effect : machine.effects()) {
-                if (effects.isEmpty() || !effects.get(effects.size() - 1).equals(effect)) {
+                if (effects.isEmpty() || !effects.getLast().equals(effect)) {
                     effects.add(effect);
                 }
             }

@@ -44,9 +44,9 @@ final class StateSearch {
         // Whether the world is in the state at the end of the path, so that no replay is needed.
         boolean fresh = true;
         while (!path.isEmpty()) {
-            Branch branch = path.get(path.size() - 1);
+            Branch branch = path.getLast();
             if (branch.next == branch.events.length) {
-                path.remove(path.size() - 1);
+                path.removeLast();
                 fresh = false;
                 continue;
             }

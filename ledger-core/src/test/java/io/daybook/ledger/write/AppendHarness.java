@@ -116,7 +116,7 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     LedgerMetadata lastWrite() {
-        return writes.get(writes.size() - 1);
+        return writes.getLast();
     }
 
     Send newest(String bookie, long entry) {

@@ -157,9 +157,7 @@ final class LogCopy {
             }
             stream.flush();
             List<SourceSegment> segments = log.segments();
-            scanEnd = segments.isEmpty()
-                    ? null
-                    : new ScanEnd(segments.get(segments.size() - 1).ledger(), scan.position());
+            scanEnd = segments.isEmpty() ? null : new ScanEnd(segments.getLast().ledger(), scan.position());
             return scan.ended() || log.ended();
         }
     }

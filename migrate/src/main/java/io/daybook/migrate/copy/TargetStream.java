@@ -176,8 +176,7 @@ final class TargetStream implements AutoCloseable {
             awaitAppends(APPENDS_IN_FLIGHT - 1);
             appends.add(current.append(batch, AppendOptions.DEFAULT.withExpectedOffset(end.offset())));
             end = new CopyMark(
-                    end.offset() + batch.size(),
-                    records.get(records.size() - 1).dlsn().next());
+                    end.offset() + batch.size(), records.getLast().dlsn().next());
         }
         return batch.size();
     }

@@ -36,6 +36,8 @@ public record SourceConfig(
             "-Dlog4j.configurationFile=io/daybook/migrate/reader-log4j2.xml",
             "-Dio.netty.leakDetection.level=disabled",
             "-Dio.netty.tryReflectionSetAccessible=true",
+            "--enable-native-access=ALL-UNNAMED",
+            "--sun-misc-unsafe-memory-access=allow",
             "--add-opens=java.base/java.nio=ALL-UNNAMED",
             "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
 

@@ -40,7 +40,7 @@ public record SourceLog(List<SourceSegment> segments, Map<String, Dlsn> subscrib
         List<SourceSegment> later = segments.stream()
                 .filter(segment -> segment.sequence() > position.segment())
                 .toList();
-        return !later.isEmpty() && later.get(later.size() - 1).sequence() - position.segment() > later.size();
+        return !later.isEmpty() && later.getLast().sequence() - position.segment() > later.size();
     }
 
     public boolean hasOpenSegment() {

@@ -86,7 +86,7 @@ public final class SourceNamespace implements AutoCloseable {
             entry = Math.max(0, entry - step);
             try (SourceScan scan = new SourceScan(this, List.of(segment), new Dlsn(segment.sequence(), entry, 0))) {
                 for (List<SourceRecord> records = scan.next(); !records.isEmpty(); records = scan.next()) {
-                    last = records.get(records.size() - 1).dlsn();
+                    last = records.getLast().dlsn();
                 }
             } catch (SourceException failure) {
                 throw new SourceException(

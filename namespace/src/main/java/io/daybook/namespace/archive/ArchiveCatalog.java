@@ -101,8 +101,7 @@ public record ArchiveCatalog(Archive archive) {
                         throw new StreamException.NotFound(
                                 "%s is not an archive; use the location that 'archive init' was given".formatted(uri));
                     }
-                    return Archive.at(
-                            location.setGeneration(names.get(names.size() - 1)).build(), config, loop);
+                    return Archive.at(location.setGeneration(names.getLast()).build(), config, loop);
                 });
     }
 

@@ -182,7 +182,7 @@ public final class ArchiveSetup {
     private Promise<Change> planEarlier(ArchiveLocation current, String uri, List<String> generations, Mode mode) {
         ArchiveLocation found = ArchiveLocation.newBuilder()
                 .setUri(uri)
-                .setGeneration(generations.get(generations.size() - 1))
+                .setGeneration(generations.getLast())
                 .build();
         return with(
                 found,
@@ -212,7 +212,7 @@ public final class ArchiveSetup {
     }
 
     private ArchiveLocation takenOver(ArchiveLocation location, List<String> generations) {
-        long newest = ArchiveFormat.generationNumber(generations.get(generations.size() - 1));
+        long newest = ArchiveFormat.generationNumber(generations.getLast());
         return location.toBuilder()
                 .clearReadOnly()
                 .setGeneration((newest + 1) + "-" + ArchiveFormat.newId(entropy))

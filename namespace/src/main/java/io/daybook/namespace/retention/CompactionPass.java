@@ -139,7 +139,7 @@ final class CompactionPass {
             replacedPosition = left.endOffset();
         }
         if (run.isEmpty()) {
-            return replaceFrom(stream, candidates.get(candidates.size() - 1).endOffset());
+            return replaceFrom(stream, candidates.getLast().endOffset());
         }
         if (!Rewrites.canStart(stream, run)) {
             return loop.completed(false);
@@ -181,7 +181,7 @@ final class CompactionPass {
     }
 
     private Promise<Boolean> replaceAndContinue(StreamMetadata stream, List<SegmentInfo> run, long position) {
-        long end = run.get(run.size() - 1).endOffset();
+        long end = run.getLast().endOffset();
         firstTombstone = Lineage.NO_TOMBSTONE;
         removed = 0;
         SegmentRewriter rewriter = rewrites.rewriter(handle, stream, run, ReplacementUse.USE_COMPACT, this::pace);

@@ -145,7 +145,7 @@ public final class Janitor implements AutoCloseable {
             Entropy entropy,
             Loop loop) {
         List<Loop> loops = ledgers.loops().all();
-        Loop workerLoop = loops.get(loops.size() - 1);
+        Loop workerLoop = loops.getLast();
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;

@@ -152,7 +152,7 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
                                 run.size(),
                                 stream.name(),
                                 run.get(0).startOffset(),
-                                run.get(run.size() - 1).endOffset() - 1,
+                                run.getLast().endOffset() - 1,
                                 stream.id());
                     } else if (failure != null
                             && !(failure instanceof ObjectStoreException
@@ -165,6 +165,6 @@ final class SegmentMerger implements RewriteJob<StreamMetadata> {
 
     private static boolean isMerged(StreamMetadata after, List<SegmentInfo> run) {
         SegmentInfo result = after.covering(run.get(0).seq());
-        return result != null && result.seq() == run.get(run.size() - 1).seq();
+        return result != null && result.seq() == run.getLast().seq();
     }
 }

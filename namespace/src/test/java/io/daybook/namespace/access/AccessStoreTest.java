@@ -57,17 +57,15 @@ class AccessStoreTest {
 
         world.await(other.revoke(new Revoked("t1", "", 7)));
         world.runFor(Duration.ofMillis(100));
-        assertThat(reported.get(reported.size() - 1).revoked()).containsExactly(new Revoked("t1", "", 7));
+        assertThat(reported.getLast().revoked()).containsExactly(new Revoked("t1", "", 7));
 
         world.metadata().outage(true);
         world.runFor(Duration.ofSeconds(20));
-        assertThat(reported.get(reported.size() - 1).revoked())
-                .as("still counts")
-                .hasSize(1);
+        assertThat(reported.getLast().revoked()).as("still counts").hasSize(1);
         world.metadata().outage(false);
         world.await(other.revoke(new Revoked("t2", "", 8)));
         world.runFor(Duration.ofSeconds(3));
-        assertThat(reported.get(reported.size() - 1).revoked()).hasSize(2);
+        assertThat(reported.getLast().revoked()).hasSize(2);
     }
 
     @Test

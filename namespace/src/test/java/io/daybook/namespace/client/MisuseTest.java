@@ -412,7 +412,7 @@ class MisuseTest {
             assertBystandersWork(calls);
 
             calls.add(call(subject, method, validValue(method)));
-            if (calls.get(calls.size() - 1).result instanceof CompletableFuture<?> future) {
+            if (calls.getLast().result instanceof CompletableFuture<?> future) {
                 future.cancel(true);
             }
             assertBystandersWork(calls);
@@ -535,7 +535,7 @@ class MisuseTest {
             }
             await(entry);
         } catch (RuntimeException | AssertionError broken) {
-            throw new AssertionError("others do not work any more after " + after.get(after.size() - 1), broken);
+            throw new AssertionError("others do not work any more after " + after.getLast(), broken);
         }
     }
 

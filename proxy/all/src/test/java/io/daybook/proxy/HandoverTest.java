@@ -103,7 +103,7 @@ class HandoverTest {
         do {
             List<StreamInfo.Segment> all =
                     daybook.async().describe(stream).join().segments();
-            last = all.get(all.size() - 1);
+            last = all.getLast();
         } while (!last.state().equals("OPEN"));
         assertThat(last.startOffset()).isEqualTo(startOffset);
     }

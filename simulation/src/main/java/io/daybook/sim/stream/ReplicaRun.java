@@ -241,7 +241,7 @@ final class ReplicaRun {
                                 seen.size(),
                                 acknowledged);
                         if (!seen.isEmpty()) {
-                            history.onStored(seen.get(seen.size() - 1), seen.size() - 1);
+                            history.onStored(seen.getLast(), seen.size() - 1);
                         }
                     }
                 }));

@@ -137,7 +137,7 @@ final class StreamHistory {
     /** Records an observed head offset, and checks that the head never moves backwards. */
     void head(long offset) {
         require(
-                heads.isEmpty() || offset >= heads.get(heads.size() - 1),
+                heads.isEmpty() || offset >= heads.getLast(),
                 "SI26",
                 "the head went back to %d from %s",
                 offset,
@@ -152,9 +152,7 @@ final class StreamHistory {
         Map<Long, ReadRecord> known = new HashMap<>();
         readings.forEach(reading -> checkAgreement(known, reading.records));
         checkAgreement(known, finalRecords);
-        long end = finalRecords.isEmpty()
-                ? 0
-                : finalRecords.get(finalRecords.size() - 1).offset() + 1;
+        long end = finalRecords.isEmpty() ? 0 : finalRecords.getLast().offset() + 1;
         long head = finalRecords.isEmpty() ? 0 : finalRecords.get(0).offset();
         // A TreeMap is faster than hashing here, because the payloads are long and differ in their first characters.
         Map<String, Long> offsets = new TreeMap<>();

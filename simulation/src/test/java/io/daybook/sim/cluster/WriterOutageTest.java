@@ -188,7 +188,7 @@ class WriterOutageTest {
             appends.add(writer.append(large, AppendOptions.DEFAULT.withMayWait(true)));
             world.runFor(Duration.ofMillis(10));
         } while (writer.assignedTail() > appends.size());
-        CompletableFuture<AppendResult> waiting = appends.remove(appends.size() - 1);
+        CompletableFuture<AppendResult> waiting = appends.removeLast();
 
         appends.forEach(this::awaitTimeout);
         assertThatThrownBy(() -> world.await(waiting))

@@ -184,7 +184,7 @@ final class UnreadableCopiesTest {
         large.world.runFor(REPAIR_WAIT);
         assertNewBookiesHaveTheirEntries(large, ledger, before);
 
-        large.bookie(before.get(before.size() - 1)).crash();
+        large.bookie(before.getLast()).crash();
         large.world.runFor(REPAIR_WAIT);
         assertNewBookiesHaveTheirEntries(large, ledger, before);
 
@@ -193,7 +193,7 @@ final class UnreadableCopiesTest {
         assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         restart(large.bookie(lost));
-        restart(large.bookie(before.get(before.size() - 1)));
+        restart(large.bookie(before.getLast()));
         large.world.runFor(Duration.ofMinutes(30));
         assertNewBookiesHaveTheirEntries(large, ledger, before);
         assertThat(large.marked()).isEmpty();

@@ -69,7 +69,7 @@ class DisturbedWriterTest {
 
     private LedgerId lastLedger() {
         List<StreamInfo.Segment> segments = info().segments();
-        return new LedgerId(segments.get(segments.size() - 1).ledger());
+        return new LedgerId(segments.getLast().ledger());
     }
 
     private void recoverLastLedger() {

@@ -89,9 +89,7 @@ final class JanitorTest {
         world.janitor(store -> new ForwardingMetaStore(store) {
             @Override
             public Promise<Void> multi(List<MetaStore.Op> operations, Loop loop) {
-                String path = operations.isEmpty()
-                        ? ""
-                        : operations.get(operations.size() - 1).path();
+                String path = operations.isEmpty() ? "" : operations.getLast().path();
                 if (path.equals(layout.cursors(stream))) {
                     parentDeleted.set(true);
                 }

@@ -96,7 +96,7 @@ final class NamespaceMetricsTest {
         Map<String, Long> values = new TreeMap<>();
         snapshot.series().stream()
                 .filter(series -> series.name().equals(name))
-                .forEach(series -> values.put(series.tags().get(series.tags().size() - 1), series.value()));
+                .forEach(series -> values.put(series.tags().getLast(), series.value()));
         return values;
     }
 

@@ -295,7 +295,7 @@ public final class Archive implements AutoCloseable {
         List<BlockRange> ranges = new ArrayList<>();
         for (int first = 0;
                 first < index.getBlocksCount();
-                first = ranges.get(ranges.size() - 1).end()) {
+                first = ranges.getLast().end()) {
             ranges.add(BlockRange.from(index, first, VERIFIED_RANGE_BYTES, block -> true));
         }
         return Async.forEach(

@@ -35,7 +35,7 @@ public record Replacement(
 
     /** Returns the last segment of the run. The replacement inherits its number, epoch and creation time. */
     public SegmentInfo last() {
-        return run.get(run.size() - 1);
+        return run.getLast();
     }
 
     /** Returns the {@link Lineage#firstTombstone} of the run. */

@@ -68,8 +68,7 @@ final class SegmentPages {
             List<SegmentDescriptor> pageSegments = before.getSegmentsList().subList(pageStart, pageEnd);
             int to = from;
             while (to < all.size()
-                    && all.get(to).getSeq()
-                            <= pageSegments.get(pageSegments.size() - 1).getSeq()) {
+                    && all.get(to).getSeq() <= pageSegments.getLast().getSeq()) {
                 to++;
             }
             List<SegmentDescriptor> remaining = all.subList(from, to);
@@ -97,7 +96,7 @@ final class SegmentPages {
     private static void addPage(
             List<SegmentDescriptor> segments, StreamRecord.Builder streamRecord, Map<Integer, SegmentPage> created) {
         int n = streamRecord.getLastPage() + 1;
-        SegmentDescriptor last = segments.get(segments.size() - 1);
+        SegmentDescriptor last = segments.getLast();
         streamRecord
                 .setLastPage(n)
                 .addPages(PageReference.newBuilder()

@@ -247,7 +247,7 @@ final class ReadAhead {
             }
             int discardsBefore = discards;
             if (!chunk.batches().isEmpty()) {
-                RecordBatch last = chunk.batches().get(chunk.batches().size() - 1);
+                RecordBatch last = chunk.batches().getLast();
                 metrics.recordLag(loop.clock().millis() - last.header().timestamp());
                 awaited = needed;
                 listener.onReady();
@@ -353,8 +353,7 @@ final class ReadAhead {
                 unpackedEnd = -1;
             }
             discardFrom(Math.max(
-                    unpackedEnd,
-                    taken < records.size() ? records.get(records.size() - 1).offset() + 1 : offset));
+                    unpackedEnd, taken < records.size() ? records.getLast().offset() + 1 : offset));
         }
         updateAccount();
     }
@@ -520,8 +519,7 @@ final class ReadAhead {
                 decodedBytes = ClientMemory.heapBytes(records);
                 segment = next.header().seq();
                 if (records.isEmpty()
-                        || records.get(records.size() - 1).offset() + 1
-                                == next.header().endOffset()) {
+                        || records.getLast().offset() + 1 == next.header().endOffset()) {
                     unpackedEnd = next.header().endOffset();
                     removeFirstBatch();
                 }

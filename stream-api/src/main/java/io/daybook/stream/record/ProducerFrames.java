@@ -92,7 +92,7 @@ final class ProducerFrames {
         perRecord = request.perRecord();
         boolean oneSequencePerRecord = perRecord || records == 1;
         sharesFrames &= oneSequencePerRecord;
-        Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
+        Run last = runs.isEmpty() ? null : runs.getLast();
         if (last != null && !perRecord && oneSequencePerRecord && last.isContinuedBy(request, firstRecord)) {
             last.records += records;
         } else {

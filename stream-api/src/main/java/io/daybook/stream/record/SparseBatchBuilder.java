@@ -84,7 +84,7 @@ public final class SparseBatchBuilder {
      * batch.
      */
     private boolean goesBack(long timestamp, long txid) {
-        Survivor last = survivors.isEmpty() ? null : survivors.get(survivors.size() - 1);
+        Survivor last = survivors.isEmpty() ? null : survivors.getLast();
         return last != null && (timestamp < last.timestamp() || txid < last.txid());
     }
 
@@ -99,7 +99,7 @@ public final class SparseBatchBuilder {
     /** Ends the batch at its last record, which tells a reader that it need not look for more. */
     private void sealSurvivors(List<RecordBatch> completed) {
         if (!survivors.isEmpty()) {
-            Survivor last = survivors.get(survivors.size() - 1);
+            Survivor last = survivors.getLast();
             completed.add(seal(last.source(), last.offset() + 1, last.timestamp(), last.txid()));
         }
     }

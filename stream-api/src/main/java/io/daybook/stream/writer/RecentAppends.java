@@ -48,7 +48,7 @@ final class RecentAppends {
 
     /** Returns whether {@code first} begins the unfinished append or, if there is none, is the next number. */
     boolean isBoundary(long first, long next) {
-        return first == (unfinished ? appends.get(appends.size() - 1).first() : next);
+        return first == (unfinished ? appends.getLast().first() : next);
     }
 
     /** Returns whether an append that begins before the producer's next number is a retry. */

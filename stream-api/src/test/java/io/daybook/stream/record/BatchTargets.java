@@ -29,8 +29,7 @@ public final class BatchTargets {
                 samples.add(toBytes(batch(applicationTxids).seal(STAMP, codec)));
                 SparseBatchBuilder sparse = new SparseBatchBuilder(3, 5, codec, 1 << 10);
                 sparse.add(
-                        RecordCursor.of(new StoredBatch(5, 12, samples.get(samples.size() - 1))),
-                        record -> record.offset() % 3 > 0);
+                        RecordCursor.of(new StoredBatch(5, 12, samples.getLast())), record -> record.offset() % 3 > 0);
                 samples.add(toBytes(sparse.finish().get(0)));
             }
             OpenBatch timed = new OpenBatch(ByteBufAllocator.DEFAULT, 5, false, true, false, 256);

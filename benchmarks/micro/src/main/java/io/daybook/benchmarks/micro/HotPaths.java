@@ -44,7 +44,7 @@ final class HotPaths {
                         "-Xbatch",
                         LoopThreads.OPEN_NIO,
                         LoopThreads.NETTY_REFLECTION,
-                        // Like the launcher, let Netty use Unsafe, which it avoids by default on Java 25.
+                        // Like the launcher, let Netty use Unsafe, which it avoids by default.
                         "-Dio.netty.noUnsafe=false",
                         // Leak detection allocates.
                         "-Dio.netty.leakDetection.level=disabled",

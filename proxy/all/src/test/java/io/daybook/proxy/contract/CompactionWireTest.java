@@ -146,7 +146,7 @@ class CompactionWireTest {
             session.forEachRemaining(response -> read.addAll(response.getRecordsList()));
 
             assertThat(read.stream().map(Record::getKey).distinct()).hasSize(keys);
-            assertThat(read.get(read.size() - 1).getOffset()).isEqualTo(2L * keys - 1);
+            assertThat(read.getLast().getOffset()).isEqualTo(2L * keys - 1);
         }
     }
 

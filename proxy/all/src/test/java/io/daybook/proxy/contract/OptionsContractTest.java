@@ -75,8 +75,7 @@ class OptionsContractTest extends ClientContract {
                 .toList();
         try (LedgerClient ledgers =
                 await(LedgerClients.connect(SharedCluster.uri().toString()))) {
-            return await(ledgers.metadata(
-                    new LedgerId(segments.get(segments.size() - 1).ledger())));
+            return await(ledgers.metadata(new LedgerId(segments.getLast().ledger())));
         }
     }
 

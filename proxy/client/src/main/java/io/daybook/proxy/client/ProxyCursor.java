@@ -381,7 +381,7 @@ final class ProxyCursor implements StreamCursor {
                 .filter(move -> move.offset() > reason.actual())
                 .toList();
         moves.removeAll(rejected);
-        target = moves.isEmpty() ? offset : moves.get(moves.size() - 1).offset();
+        target = moves.isEmpty() ? offset : moves.getLast().offset();
         rejected.forEach(move -> move.result().completeExceptionally(reason));
     }
 

@@ -312,7 +312,7 @@ public final class ProxyNamespace extends ResolvingNamespace {
                     names.addAll(page.getStreamsList());
                     return page.getStreamsCount() < request.getLimit() || names.size() >= limit
                             ? CompletableFuture.completedFuture(List.copyOf(names))
-                            : listPages(prefix, names.get(names.size() - 1), limit, names);
+                            : listPages(prefix, names.getLast(), limit, names);
                 });
     }
 

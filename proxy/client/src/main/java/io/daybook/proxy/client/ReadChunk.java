@@ -63,10 +63,10 @@ final class ReadChunk {
         this.endOfStream = plain.endOfStream();
         if (response.getBatchesCount() == 0) {
             next = response.getNext();
-            timestamp = decoded.isEmpty() ? 0 : decoded.get(decoded.size() - 1).timestamp();
+            timestamp = decoded.isEmpty() ? 0 : decoded.getLast().timestamp();
             return;
         }
-        next = gaps.isEmpty() ? offset : gaps.get(gaps.size() - 1).to();
+        next = gaps.isEmpty() ? offset : gaps.getLast().to();
         decodedEnd = next;
         try {
             response.getBatchesList().forEach(bytes -> add(bytes, stream, options));
@@ -201,9 +201,8 @@ final class ReadChunk {
             List<ReadRecord> part = batch.records(decodedEnd, heapBytesMax - decodedBytes);
             records.addAll(part);
             decodedBytes += ClientMemory.heapBytes(part);
-            decodedEnd = part.isEmpty()
-                    ? batch.header().endOffset()
-                    : part.get(part.size() - 1).offset() + 1;
+            decodedEnd =
+                    part.isEmpty() ? batch.header().endOffset() : part.getLast().offset() + 1;
             if (decodedEnd == batch.header().endOffset()) {
                 encoded.remove();
             }

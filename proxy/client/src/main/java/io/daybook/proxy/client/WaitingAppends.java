@@ -158,8 +158,7 @@ final class WaitingAppends {
 
     /** Notes the response to a request. */
     void onStored(Batch batch, boolean duplicate) {
-        ProducerSequence last =
-                batch.parts().get(batch.parts().size() - 1).options().producer();
+        ProducerSequence last = batch.parts().getLast().options().producer();
         if (last != null) {
             nextUnstored = last.next();
             repeating = duplicate && !batch.isWhole();
@@ -168,8 +167,7 @@ final class WaitingAppends {
 
     /** Returns whether the next request will have the producer of {@code previous}, and the next sequence number. */
     boolean nextIsNumberedAfter(Batch previous) {
-        return isNumberedAfter(
-                appends.element(), previous.parts().get(previous.parts().size() - 1));
+        return isNumberedAfter(appends.element(), previous.parts().getLast());
     }
 
     private static boolean isNumberedAfter(Append next, Append previous) {

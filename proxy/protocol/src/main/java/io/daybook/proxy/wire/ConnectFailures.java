@@ -49,8 +49,7 @@ public final class ConnectFailures {
         for (Throwable each = failure; each != null && causes.size() < CAUSES_MAX; each = each.getCause()) {
             causes.add(each);
         }
-        String innermost =
-                causes.isEmpty() ? null : causes.get(causes.size() - 1).getMessage();
+        String innermost = causes.isEmpty() ? null : causes.getLast().getMessage();
         String reason = Objects.toString(innermost, Objects.toString(description, "no response"))
                 .lines()
                 .findFirst()

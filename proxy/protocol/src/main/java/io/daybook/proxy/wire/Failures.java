@@ -124,16 +124,14 @@ public final class Failures {
 
     /** Returns the offset, fence or sequence that a request conflicts with, or -1. */
     public static long actual(StreamException failure) {
-        if (failure instanceof StreamException.ConditionFailed known) {
-            return known.actual();
-        } else if (failure instanceof StreamException.OffsetTruncated known) {
-            return known.actual();
-        } else if (failure instanceof StreamException.OffsetBeyondTail known) {
-            return known.actual();
-        } else if (failure instanceof StreamException.FenceRejected known) {
-            return known.actual();
-        }
-        return failure instanceof StreamException.SequenceGap known ? known.expected() : -1;
+        return switch (failure) {
+            case StreamException.ConditionFailed known -> known.actual();
+            case StreamException.OffsetTruncated known -> known.actual();
+            case StreamException.OffsetBeyondTail known -> known.actual();
+            case StreamException.FenceRejected known -> known.actual();
+            case StreamException.SequenceGap known -> known.expected();
+            default -> -1;
+        };
     }
 
     /** Returns the gRPC status for a failure code. */

@@ -167,28 +167,24 @@ public final class TokenKey {
 
     private static JWSVerifier verifier(Key key) {
         try {
-            if (key instanceof SecretKey) {
-                return new MACVerifier(key.getEncoded());
-            } else if (key instanceof RSAPublicKey rsa) {
-                return new RSASSAVerifier(rsa);
-            } else if (key instanceof ECPublicKey ec) {
-                return new ECDSAVerifier(ec);
-            }
-            return new Ed25519Signatures(key);
+            return switch (key) {
+                case SecretKey _ -> new MACVerifier(key.getEncoded());
+                case RSAPublicKey rsa -> new RSASSAVerifier(rsa);
+                case ECPublicKey ec -> new ECDSAVerifier(ec);
+                default -> new Ed25519Signatures(key);
+            };
         } catch (JOSEException invalid) {
             throw new UnusableKeyException("its parameters are invalid");
         }
     }
 
     private JWSSigner signer() throws JOSEException {
-        if (key instanceof SecretKey) {
-            return new MACSigner(key.getEncoded());
-        } else if (key instanceof RSAKey) {
-            return new RSASSASigner((PrivateKey) key);
-        } else if (key instanceof ECPrivateKey ec) {
-            return new ECDSASigner(ec);
-        }
-        return new Ed25519Signatures(key);
+        return switch (key) {
+            case SecretKey _ -> new MACSigner(key.getEncoded());
+            case RSAKey _ -> new RSASSASigner((PrivateKey) key);
+            case ECPrivateKey ec -> new ECDSASigner(ec);
+            default -> new Ed25519Signatures(key);
+        };
     }
 
     private static String fingerprint(Key key) {

@@ -207,8 +207,7 @@ class PasswordRotationTest {
 
         List<String> created = real(load);
         assertThat(removing().preview(SILENT).changed()).isZero();
-        assertOnlyTheNewPasswordReads(
-                List.of(created.get(0), created.get(created.size() / 2), created.get(created.size() - 1)));
+        assertOnlyTheNewPasswordReads(List.of(created.get(0), created.get(created.size() / 2), created.getLast()));
     }
 
     private void assertOnlyTheNewPasswordReads(List<String> paths) {

@@ -65,7 +65,7 @@ public final class GroupApis implements AutoCloseable {
                 new CompleteListingHandler(logs, elections, brokers, withCoordinator(GroupAdminHandlers::list)));
         apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
         apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));
-        apis.add(ApiKeys.DELETE_GROUPS, 0, 2, withCoordinator(GroupAdminHandlers::delete));
+        apis.add(ApiKeys.DELETE_GROUPS, 0, 3, withCoordinator(GroupAdminHandlers::delete));
         elections.start();
         logs.start();
     }

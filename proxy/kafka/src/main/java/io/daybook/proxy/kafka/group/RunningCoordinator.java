@@ -59,8 +59,7 @@ final class RunningCoordinator implements AutoCloseable {
                 .withCoordinatorRuntimeMetrics(
                         new CoordinatorRuntimeMetricsImpl(metrics, GroupCoordinatorMetrics.METRICS_GROUP, true))
                 .withGroupCoordinatorMetrics(new GroupCoordinatorMetrics(new MetricsRegistry(), metrics))
-                .withGroupConfigManager(
-                        new GroupConfigManager(config.extractGroupConfigMap(shareConfig), config, shareConfig))
+                .withGroupConfigManager(new GroupConfigManager(config, shareConfig))
                 .withAuthorizerPlugin(Optional.of(Plugin.wrapInstance(new PatternAuthorizer(), metrics, "authorizer")))
                 // The builder requires these two, but only share groups use them, whose APIs are not served.
                 .withPersister(new NoOpStatePersister())

@@ -4,7 +4,7 @@ import io.daybook.stream.record.RecordEncoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
-import org.apache.kafka.common.utils.BufferSupplier;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
  * The scratch memory of one thread, which converts one batch at a time. Reusing it avoids allocating several times the size

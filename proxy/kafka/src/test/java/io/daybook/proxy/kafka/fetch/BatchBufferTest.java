@@ -170,8 +170,7 @@ class BatchBufferTest {
             List<List<Long>> read = new ArrayList<>();
             while (buffer.availableBytes() > 0) {
                 read.addAll(offsetsAndTimes(buffer.take(1 << random.nextInt(20), true, random.nextBoolean())));
-                assertThat(buffer.position())
-                        .isEqualTo(read.get(read.size() - 1).get(0) + 1);
+                assertThat(buffer.position()).isEqualTo(read.getLast().get(0) + 1);
             }
 
             assertThat(read).isEqualTo(expected);
@@ -190,7 +189,7 @@ class BatchBufferTest {
             int first = all.size();
             batch.forEach(record -> all.add(List.of(record.offset(), record.timestamp())));
             assertThat(all.get(first)).startsWith(batch.baseOffset());
-            assertThat(all.get(all.size() - 1)).startsWith(batch.lastOffset());
+            assertThat(all.getLast()).startsWith(batch.lastOffset());
         }
         assertThat(all).isNotEmpty();
         return all;
