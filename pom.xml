@@ -342,6 +342,10 @@
             <groupId>commons-io</groupId>
             <artifactId>*</artifactId>
           </exclusion>
+          <exclusion><!-- only for the dns-srv:// addresses of ZooKeeper's own host provider -->
+            <groupId>dnsjava</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
           <exclusion><!-- only source annotations -->
             <groupId>org.apache.yetus</groupId>
             <artifactId>*</artifactId>

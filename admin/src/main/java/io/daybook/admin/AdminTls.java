@@ -5,10 +5,10 @@ import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.common.util.TlsEngineType;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
+import io.daybook.base.tls.CredentialsCache;
 import io.daybook.base.tls.OldVersionLog;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
-import io.daybook.base.tls.TlsCredentials;
 import java.util.List;
 import java.util.Objects;
 
@@ -20,6 +20,10 @@ final class AdminTls implements AutoCloseable {
     private final TlsContexts contexts;
     private final List<String> versions;
 
+    // Creating a pair signs and verifies a message, and Armeria asks for it at every handshake.
+    private final CredentialsCache<TlsKeyPair> keyPairs =
+            new CredentialsCache<>(current -> TlsKeyPair.of(Objects.requireNonNull(current.key()), current.chain()));
+
     /** @throws io.daybook.base.tls.TlsException if the files cannot be used */
     AdminTls(TlsConfig files) {
         this.contexts = TlsContexts.open(files, "admin");
@@ -27,16 +31,13 @@ final class AdminTls implements AutoCloseable {
     }
 
     void install(ServerBuilder server) {
-        TlsProvider keys = host -> {
-            TlsCredentials current = contexts.credentials();
-            return TlsKeyPair.of(Objects.requireNonNull(current.key()), current.chain());
-        };
+        TlsProvider keys = host -> keyPairs.get(contexts.credentials());
         OldVersionLog refusals = new OldVersionLog("this server's tls.old-versions, such as proxy.tls.old-versions,");
         server.childChannelPipelineCustomizer(pipeline -> pipeline.addLast(refusals))
-                .tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
                         keys,
                         ServerTlsConfig.builder()
+                                .tlsEngineType(TlsEngineType.JDK)
                                 .tlsCustomizer(context -> context.protocols(versions))
                                 .build());
     }

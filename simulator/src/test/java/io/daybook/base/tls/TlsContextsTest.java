@@ -49,6 +49,16 @@ class TlsContextsTest {
     }
 
     @Test
+    void derivesAValueOncePerLoadedCredentials() {
+        CredentialsCache<Object> cache = new CredentialsCache<>(_ -> new Object());
+        TlsCredentials loaded = TlsCredentials.load(authority.peer("proxy/p1"));
+        Object value = cache.get(loaded);
+
+        assertThat(cache.get(loaded)).isSameAs(value);
+        assertThat(cache.get(TlsCredentials.load(authority.peer("proxy/p1")))).isNotSameAs(value);
+    }
+
+    @Test
     void readsKeyAndCertificateFromTwoFilesAndFromPkcs12() throws Exception {
         X509Bundle bundle = TestAuthority.good("client/app").buildIssuedBy(authority.bundle());
         Path key = TestAuthority.write(

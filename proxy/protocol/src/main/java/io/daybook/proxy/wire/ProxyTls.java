@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.util.TlsEngineType;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
 import io.daybook.base.Internal;
+import io.daybook.base.tls.CredentialsCache;
 import io.daybook.base.tls.OldVersionLog;
 import io.daybook.base.tls.PeerName;
 import io.daybook.base.tls.TlsConfig;
@@ -20,6 +21,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Objects;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +46,10 @@ public final class ProxyTls implements AutoCloseable {
     private final TlsContexts contexts;
     private final String[] versions;
 
+    // Creating a pair signs and verifies a message, and Armeria asks for it at every handshake and outgoing request.
+    private final CredentialsCache<TlsKeyPair> keyPairs =
+            new CredentialsCache<>(current -> TlsKeyPair.of(Objects.requireNonNull(current.key()), current.chain()));
+
     private ProxyTls(TlsContexts contexts, boolean oldVersions) {
         this.contexts = contexts;
         this.versions = oldVersions ? TLS_1_2_AND_1_3 : TLS_1_3_ONLY;
@@ -66,10 +72,10 @@ public final class ProxyTls implements AutoCloseable {
         }
         OldVersionLog refusals = new OldVersionLog(OLD_VERSIONS_SETTING);
         server.childChannelPipelineCustomizer(pipeline -> pipeline.addLast(refusals))
-                .tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
                         new CurrentKeys(false),
                         ServerTlsConfig.builder()
+                                .tlsEngineType(TlsEngineType.JDK)
                                 .clientAuth(clients)
                                 .tlsCustomizer(this::customize)
                                 .build());
@@ -118,7 +124,7 @@ public final class ProxyTls implements AutoCloseable {
             TlsCredentials current = contexts.credentials();
             // The peer would reject a server-only certificate. Without one, a proxy authenticates with its token.
             boolean usable = !outgoing || !current.isServerOnly();
-            return current.key() != null && usable ? TlsKeyPair.of(current.key(), current.chain()) : null;
+            return current.key() != null && usable ? keyPairs.get(current) : null;
         }
 
         @Override
