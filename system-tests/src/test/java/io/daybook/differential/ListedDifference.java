@@ -14,12 +14,12 @@ public enum ListedDifference {
     REPLICA_CALLS(
             "calls that manage replicas, leaders and controllers",
             absentCalls("ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"
-                    + "|UNREGISTER_BROKER|UPDATE_FEATURES")),
+                    + "|UNREGISTER_(BROKER|CONTROLLER)|UPDATE_FEATURES")),
     LEADER_EPOCHS("Leader epochs", absentCalls("OFFSET_FOR_LEADER_EPOCH") + "|leader epoch: Kafka 0, Daybook -1"),
     VERSIONS(
             "newest versions of some calls",
-            "versions of (ALTER_PARTITION_REASSIGNMENTS|DESCRIBE_CLUSTER|DESCRIBE_GROUPS|FIND_COORDINATOR"
-                    + "|INIT_PRODUCER_ID|METADATA|OFFSET_COMMIT|OFFSET_FETCH|PRODUCE)"
+            "versions of (ALTER_PARTITION_REASSIGNMENTS|API_VERSIONS|DESCRIBE_CLUSTER|DESCRIBE_GROUPS"
+                    + "|FIND_COORDINATOR|INIT_PRODUCER_ID|METADATA|OFFSET_COMMIT|OFFSET_FETCH|PRODUCE)"
                     + ": Kafka (\\d+) to \\d+, Daybook \\2 to \\d+"),
     SYNC("Every acknowledgement is synced", "default of flush.(ms|messages): .*"),
     SEGMENT_AGE("those of segments, are the namespace's", "default of segment.ms: .*"),

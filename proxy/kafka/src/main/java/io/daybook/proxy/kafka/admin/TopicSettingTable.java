@@ -105,6 +105,13 @@ final class TopicSettingTable {
         ignored("unclean.leader.election.enable", BOOLEAN, false);
         ignored("leader.replication.throttled.replicas", LIST, "");
         ignored("follower.replication.throttled.replicas", LIST, "");
+        // The stream's own limits apply to a decompressed record.
+        ignored("max.decompressed.message.bytes", INT, Integer.MAX_VALUE - 8);
+        // A segment is archived as soon as it is closed.
+        ignored("remote.copy.lag.ms", LONG, 0);
+        ignored("remote.copy.lag.bytes", LONG, -1);
+        // Only share groups have dead-letter queues.
+        ignored("errors.deadletterqueue.group.enable", BOOLEAN, false);
         // Any event time is accepted, and old message formats are not served.
         ignored("message.timestamp.before.max.ms", LONG, Long.MAX_VALUE);
         ignored("message.timestamp.after.max.ms", LONG, Long.MAX_VALUE);
