@@ -177,14 +177,17 @@ class BenchCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "write --replication 21/3/2, 21 bookies, at most 20",
-        "read --volume 1000TiB, needs, smaller --volume",
-        "write --target table, 'table' is not one of, 'ledger, stream'",
-        "write --window x, 'x' is not a whole number, --help",
-        "write --rate x, 'x' is not a number, --help",
-        "write --rate 1 --window 1, daybook: --window=N, mutually exclusive"
-    })
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "write --replication 21/3/2 | 21 bookies | at most 20",
+                "read --volume 1000TiB | needs | smaller --volume",
+                "write --target table | 'table' is not one of | ledger, stream",
+                "write --window x | 'x' is not a whole number | --help",
+                "write --rate x | 'x' is not a number | --help",
+                "write --rate 1 --window 1 | daybook: --window=N | mutually exclusive"
+            })
     void rejectsWorkloadsTooLargeForATemporaryCluster(String words, String what, String more) {
         List<String> all = new ArrayList<>(List.of(("bench " + words).split(" ")));
         all.addAll(List.of("--data", directory.toString()));

@@ -111,8 +111,11 @@ final class KafkaApplicationsTest {
     }
 
     private static Tool spring() throws Exception {
-        String classPath =
-                Programs.classPath("org.springframework.kafka:spring-kafka:3.3.10", "org.slf4j:slf4j-simple:1.7.36");
+        // Spring's own choice, client 3.8, cannot use SASL on Java 25.
+        String classPath = Programs.classPath(
+                "org.springframework.kafka:spring-kafka:3.3.10",
+                "org.apache.kafka:kafka-clients:3.9.2",
+                "org.slf4j:slf4j-simple:1.7.36");
         return new Tool(KafkaSandbox.java(classPath, SOURCES + "SpringApplication.java"));
     }
 
