@@ -76,11 +76,23 @@ final class KilledBookie implements AutoCloseable {
         startBookie();
         loads.forEach(load -> load.verify(client));
         kept.add(loads);
-        if (kept.size() == KILLS_PER_LEDGER && deletions++ % DELETIONS_PER_REUSE != 0) {
-            verifyAndDelete(kept.remove());
+        if (kept.size() == KILLS_PER_LEDGER) {
+            if (deletions++ % DELETIONS_PER_REUSE == 0) {
+                verifyForReuse(kept.element());
+            } else {
+                verifyAndDelete(kept.remove());
+            }
         }
         assertNoDamageReported();
         return moment;
+    }
+
+    /** Checks ledgers and restarts the bookie, because a process never reuses a file that it has sent to a reader. */
+    private void verifyForReuse(List<SingleCopyLoad> loads) throws Exception {
+        loads.forEach(load -> load.verify(client));
+        assertNoDamageReported();
+        bookie.kill();
+        startBookie();
     }
 
     /** Checks and deletes the remaining ledgers, and waits until the bookie has deleted all adopted files. */
@@ -122,7 +134,7 @@ final class KilledBookie implements AutoCloseable {
         Path entries = config.layout().entries();
         try (WatchService watcher = entries.getFileSystem().newWatchService()) {
             WatchKey key = entries.register(watcher, StandardWatchEventKinds.ENTRY_DELETE);
-            verifyAndDelete(kept.remove());
+            kept.remove().forEach(this::delete);
             Awaiting.until("the bookie reuses a file of the deleted ledgers", () -> {
                 load.awaitMore(1 << 20);
                 return key.pollEvents().stream()
@@ -177,8 +189,12 @@ final class KilledBookie implements AutoCloseable {
     private void verifyAndDelete(List<SingleCopyLoad> loads) {
         for (SingleCopyLoad load : loads) {
             load.verify(client);
-            client.delete(load.ledger(), OpenOptions.DEFAULT).join();
+            delete(load);
         }
+    }
+
+    private void delete(SingleCopyLoad load) {
+        client.delete(load.ledger(), OpenOptions.DEFAULT).join();
     }
 
     /** Starts the bookie with a small write cache, so that a flush is running most of the time. */
