@@ -3,6 +3,7 @@ package io.daybook.cli;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
+import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.RewrittenErrors;
 import io.daybook.cli.support.CommandFailure;
@@ -136,6 +137,14 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         Remedies remedies = new Remedies(parsed, model);
         Throwable problem =
                 Futures.cause(MissingStream.withAdvice(thrown, "list the streams with 'daybook stream list'"));
+        if (!(problem instanceof CommandFailure known && known.quiet())) {
+            // The cause may be that the command has used the settings of another cluster than the user meant.
+            for (CommandSpec mixin : command.getCommandSpec().mixins().values()) {
+                if (mixin.userObject() instanceof ClientOptions client) {
+                    client.reportVariable();
+                }
+            }
+        }
         if (problem instanceof CommandFailure failure) {
             return report(failure, remedies);
         }

@@ -6,6 +6,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.stream.StreamConfig;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,6 +107,8 @@ class CommandProcessTest {
         assertThat(errorsWithVariable(selected, 3, "ledger", "info", "987654"))
                 .contains("using " + selected + " from DAYBOOK_CONFIG");
         assertThat(errorsWithVariable(invalid, 2, "bookie", "list")).contains("invalid.yaml");
+        assertThat(errorsWithVariable(invalid, 2, "stream", "list", "--proxy", "127.0.0.1:" + TestPorts.reserve()))
+                .containsOnlyOnce("using " + invalid + " from DAYBOOK_CONFIG");
         assertThat(errorsWithVariable(invalid, 0, "bookie", "list", "--config", selected.toString()))
                 .isEmpty();
         assertThat(errorsWithVariable(directory.resolve("none"), 2, "bookie", "list"))

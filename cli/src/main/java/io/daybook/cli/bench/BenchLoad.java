@@ -216,6 +216,7 @@ abstract class BenchLoad implements Callable<Integer> {
         String uri = wantsTemporaryCluster() ? null : metadata.find(settings.cluster());
         if (uri == null) {
             rejectOptionsForExistingCluster();
+            settings = client.readWithoutVariable();
         } else {
             client.reportVariable();
         }

@@ -86,6 +86,7 @@ final class StatusCommand implements Callable<Integer> {
             if (failure.exitCode() != ExitCode.UNAVAILABLE) {
                 throw failure;
             }
+            client.reportVariable();
             System.err.println("daybook: " + failure.getMessage());
             try (ThreadLoop loop = ThreadLoop.start("db-status", SystemClock.INSTANCE)) {
                 return ClusterStatus.withoutMetadata(

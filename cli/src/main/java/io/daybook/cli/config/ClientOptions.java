@@ -43,6 +43,9 @@ public final class ClientOptions {
             description = "override a setting, such as client.placement.policy=rack-aware; may be repeated")
     private Map<String, String> settings = new LinkedHashMap<>();
 
+    // The file that the variable has selected for the last read, until it is reported.
+    private @Nullable Path unreported;
+
     /**
      * The parsed client settings.
      *
@@ -81,19 +84,21 @@ public final class ClientOptions {
 
     /** Reads the settings. If some are invalid, the exception lists all problems. */
     public Settings read() {
-        return read(file != null ? file : fileOfVariable());
+        unreported = file == null ? fileOfVariable() : null;
+        return read(file != null ? file : unreported);
     }
 
-    /** Reports on standard error if the settings come from {@code DAYBOOK_CONFIG}, which is easily overlooked. */
+    /** Reports on standard error if the settings were read from {@code DAYBOOK_CONFIG}, which is easily overlooked. */
     public void reportVariable() {
-        Path named = file == null ? fileOfVariable() : null;
-        if (named != null) {
-            System.err.println("using " + named + " from " + VARIABLE);
+        if (unreported != null) {
+            System.err.println("using " + unreported + " from " + VARIABLE);
+            unreported = null;
         }
     }
 
     /** Reads the settings for a temporary cluster, to which the file that selects the user's cluster does not apply. */
     public Settings readWithoutVariable() {
+        unreported = null;
         return read(file);
     }
 

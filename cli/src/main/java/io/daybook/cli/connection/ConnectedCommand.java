@@ -27,7 +27,6 @@ public abstract class ConnectedCommand implements Callable<Integer> {
             // The cause may be that the command has addressed another cluster than the user meant.
             if (!(failure instanceof CommandFailure known && known.quiet())) {
                 metadata.printDeferredNotice();
-                client.reportVariable();
             }
             throw failure;
         }
