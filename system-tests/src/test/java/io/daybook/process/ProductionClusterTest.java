@@ -180,7 +180,10 @@ class ProductionClusterTest {
         Files.move(data, data.resolveSibling("lost+found"));
         Files.writeString(Files.createDirectory(host.file("/etc/daybook")).resolve("proxy.yaml"), "# by hand");
 
-        run(installOwn);
+        Files.createDirectory(data);
+        run(
+                "ssh -t 10.0.0.11 'cd 10.0.0.11; mv bookie.rules ../rules; ln -s ../rules bookie.rules; ./install.sh --keep-data; rm bookie.rules'");
+        assertThat(host.file("/etc/daybook/bookie.rules")).isNotEmptyFile();
         assertThat(host.file("/etc/daybook/proxy.yaml.orig")).hasContent("# by hand");
         assertThat(host.wantedBy("multi-user.target"))
                 .containsExactlyInAnyOrder(
@@ -204,6 +207,14 @@ class ProductionClusterTest {
                 .doesNotContain("restart");
         assertThat(certificate).content().isNotEqualTo(expiring).contains("CERTIFICATE");
         assertThat(host.wantedBy("multi-user.target")).doesNotContain("daybook-zookeeper.service");
+
+        // A first installation that was interrupted before it started the services keeps the edit too.
+        Files.move(host.file("/etc/daybook/installed"), host.file("/etc/daybook/installed.new"));
+        assertThat(run(installOwn)).contains("keeping /etc/daybook/bookie.yaml");
+
+        run(
+                "ssh -t 10.0.0.11 'cd 10.0.0.11; rm zookeeper.yaml tls/zookeeper.pem; systemctl disable daybook-zookeeper; ./install.sh'");
+        assertThat(workstation.lastOutput()).doesNotContain("is disabled");
 
         run("echo '# edited' >> prod/hosts/10.0.0.11/bookie.yaml");
         assertThat(refusal(installOwn)).contains("bookie.yaml was changed both");

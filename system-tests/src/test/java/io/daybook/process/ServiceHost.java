@@ -36,22 +36,22 @@ final class ServiceHost implements AutoCloseable {
                 exec %s unshare --mount sh -ec '
                   for each in etc opt run usr/local/bin var/lib; do mount --bind "$0/root/$each" "/$each"; done
                   cd "$0/home"
-                  exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin JAVA_HOME="%s" DAYBOOK_JAVA_OPTS="%s" sh -ec "$1"
+                  exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin DAYBOOK_JAVA_OPTS="%s" sh -ec "$1"
                 ' '%s' "$1"
                 """.formatted(
                 String.join(" ", network.on(number)),
-                System.getProperty("java.home"),
                 // All hosts share this machine's processors, so their optimizing compilers would starve each other.
                 "-XX:TieredStopAtLevel=1 -XX:-UsePerfData",
                 directory));
-        LauncherTest.ScriptResult created = LauncherTest.run(directory, """
+        LauncherTest.ScriptResult created =
+                LauncherTest.run(directory, """
                 set -e
                 umask 022
                 mkdir -p home root/opt/daybook root/run root/usr/local/bin root/var/lib
                 tar -C / --exclude='*shadow*' --exclude=etc/ssh --exclude=etc/ssl/private --exclude='*daybook*' -c etc | tar -C root -x
                 tar -xzf '%s' -C root/opt/daybook --strip-components=1
-                ln -s /opt/daybook/bin/daybook root/usr/local/bin
-                """.formatted(tarball));
+                ln -s /opt/daybook/bin/daybook '%s/bin/java' root/usr/local/bin
+                """.formatted(tarball, System.getProperty("java.home")));
         assertThat(created.code()).as(created.errors()).isZero();
     }
 

@@ -22,6 +22,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Writes the directories of a prepared cluster. Existing files are kept, so an operator can edit them, or delete one to
@@ -43,6 +44,7 @@ final class ClusterFiles {
     private static final String PASSWORD = "metadata-password";
     private static final String TOKEN_KEY = "tokens.key";
     private static final String PUBLIC_TOKEN_KEY = "tokens.key.pub";
+    private static final String ZOOKEEPER_SETTINGS = "zookeeper.yaml";
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\{(\\w+)}}");
 
     private final Path root;
@@ -73,7 +75,9 @@ final class ClusterFiles {
     /** Fails if a secret that the hosts share is missing. A new one would not match those of the running hosts. */
     static void checkSecrets(Path root) {
         Path admin = root.resolve(ADMIN);
-        if (!Files.exists(root.resolve("hosts")) && !Files.exists(admin.resolve("init.sh"))) {
+        if (Stream.of("hosts", "applications", ADMIN + "/init.sh")
+                .map(root::resolve)
+                .noneMatch(Files::exists)) {
             return;
         }
         for (Path file : List.of(
@@ -130,9 +134,6 @@ final class ClusterFiles {
     PrivateDirectory writeHost(String host) {
         PrivateDirectory directory = new PrivateDirectory(hostDirectory(root, host));
         Map<String, String> servers = new LinkedHashMap<>();
-        if (plan.members().contains(host)) {
-            servers.put(PeerName.ZOOKEEPER, "z" + plan.member(host));
-        }
         servers.put(PeerName.BOOKIE, plan.bookie(host));
         servers.put(PeerName.PROXY, "p" + plan.number(host));
 
@@ -150,6 +151,16 @@ final class ClusterFiles {
 
         files.addAll(templates);
 
+        // A host can give up its ZooKeeper server later, so its install.sh does not list these files.
+        if (plan.members().contains(host)) {
+            addCertificate(directory, authority, PeerName.ZOOKEEPER, "z" + plan.member(host), List.of(host));
+            templates.addAll(List.of(ZOOKEEPER_SETTINGS, "systemd/daybook-zookeeper.service"));
+        } else if (directory.has(ZOOKEEPER_SETTINGS)) {
+            System.err.printf(
+                    "warning: %s has no ZooKeeper server in %s; disable that service on it, and delete %s%n",
+                    host, ClusterPlan.FILE, directory.path().resolve(ZOOKEEPER_SETTINGS));
+        }
+
         Map<String, String> values = Map.of(
                 "cluster", plan.id(),
                 "host", host,
@@ -164,10 +175,12 @@ final class ClusterFiles {
         directory.add(PUBLIC_TOKEN_KEY, () -> admin.read(PUBLIC_TOKEN_KEY));
         templates.forEach(file -> directory.add(file, () -> fill(file.replace("systemd/", ""), values)));
         directory.add("install.sh", () -> fill("install.sh", values));
-        if (!directory.read(PASSWORD).strip().equals(admin.read(PASSWORD).strip())) {
-            System.err.printf(
-                    "warning: %s differs from %s; after a change of the password, replace the outdated file%n",
-                    directory.path().resolve(PASSWORD), admin.path().resolve(PASSWORD));
+        for (String shared : List.of(PASSWORD, PUBLIC_TOKEN_KEY)) {
+            if (!directory.read(shared).strip().equals(admin.read(shared).strip())) {
+                System.err.printf(
+                        "warning: %s differs from %s, which new hosts get; after a rotation, replace the outdated file%n",
+                        directory.path().resolve(shared), admin.path().resolve(shared));
+            }
         }
         return directory;
     }

@@ -40,12 +40,14 @@ elif [ "$*" != --keep-data ] && [ -n "$(find /var/lib/daybook/ -mindepth 1 -maxd
 fi
 
 files=
-for file in $(find . -type f ! -name install.sh ! -name '.*' | cut -c3- | sort); do
+for file in $(find -L . -type f ! -name install.sh ! -name '.*' | cut -c3- | sort); do
     # A package's own units are left to the package, which updates them.
     case $file in systemd/*) [ ! -f "/lib/systemd/system/${file#systemd/}" ] || continue ;; esac
     files="$files $file"
 done
-for file in {{files}}; do
+required="{{files}}"
+[ ! -f zookeeper.yaml ] || required="$required tls/zookeeper.pem systemd/daybook-zookeeper.service"
+for file in $required; do
     [ -f "$file" ] || fail "$file is missing; run 'cluster prepare' again, and copy the whole directory"
 done
 
@@ -65,8 +67,9 @@ done
 
 getent passwd daybook >/dev/null ||
     useradd --system --user-group --home-dir /var/lib/daybook --shell /usr/sbin/nologin daybook
+# The services get JAVA_HOME only from this file.
 java_home=$(sed -n 's/^JAVA_HOME=//p' /etc/daybook/environment 2>/dev/null | tr -d "\"'")
-JAVA_HOME=${java_home:-${JAVA_HOME:-}} setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
+JAVA_HOME=$java_home setpriv --reuid daybook --regid daybook --clear-groups daybook --version >/dev/null ||
     fail "the user daybook cannot run Daybook; install Java 25 or later, or set JAVA_HOME in /etc/daybook/environment, and unpack the tarball where all users can read it, such as /opt"
 
 install -d -m 755 /etc/daybook /etc/daybook/tls
@@ -95,7 +98,8 @@ units="daybook-bookie.service daybook-proxy.service"
 if [ -f "$record" ]; then
     case $changed in *.yaml* | *.service*) echo "restart the services whose configuration has changed, one host at a time" ;; esac
     for unit in $units; do
-        systemctl --quiet is-enabled "$unit" || echo "$unit is disabled; to run it: systemctl enable --now $unit"
+        case $unit in daybook-bookie.*) also=" && systemctl disable --now daybook-janitor.service" ;; *) also= ;; esac
+        systemctl --quiet is-enabled "$unit" || echo "$unit is disabled; to run it: systemctl enable --now $unit$also"
     done
 else
     # shellcheck disable=SC2086

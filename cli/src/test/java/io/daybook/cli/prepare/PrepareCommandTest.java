@@ -146,7 +146,8 @@ final class PrepareCommandTest {
         Path plan = root().resolve(ClusterPlan.FILE);
         Files.writeString(plan, Files.readString(plan).replace("zookeeper=a,b,c", "zookeeper=a,d,c"));
 
-        prepare("e").assertSucceeded(1);
+        assertThat(prepare("e").assertSucceeded(2).err())
+                .contains("b has no ZooKeeper server", "hosts/b/zookeeper.yaml");
 
         assertThat(files().get("hosts/d/zookeeper.yaml")).contains("id: 2", "[1=a, 2=d, 3=c]");
         assertThat(files().get("hosts/e/proxy.yaml")).contains("a:2181,d:2181,c:2181/");
@@ -171,11 +172,35 @@ final class PrepareCommandTest {
     }
 
     @Test
-    void warnsOfAnOutdatedPassword() throws Exception {
-        prepare("a", "b", "c", "d").assertSucceeded(3);
-        Files.writeString(root().resolve("hosts/b/metadata-password"), "daybook:old");
+    void createsNoSecretAfterTheDirectoriesOfHostsAndAdministratorWereHandedOut() throws Exception {
+        prepareThreeHosts();
+        Files.move(root().resolve("hosts"), parent.resolve("hosts"));
+        Files.move(root().resolve("admin"), parent.resolve("admin"));
 
-        assertThat(prepare().assertSucceeded(1).err()).contains("hosts/b/metadata-password differs");
+        prepare("c").assertFailed(ExitCode.NOT_FOUND, "admin/metadata-password", "put it back");
+    }
+
+    @Test
+    void replacesTheHalfOfATokenKeyPairThatAnInterruptedRunHasLeft() throws Exception {
+        prepareThreeHosts();
+        for (String unwritten : List.of("hosts", "applications", "admin/init.sh", "admin/tokens.key.pub")) {
+            Files.move(root().resolve(unwritten), parent.resolve(unwritten.replace('/', '-')));
+        }
+        String half = files().get("admin/tokens.key");
+
+        prepare("b").assertSucceeded(2);
+
+        assertThat(files().get("admin/tokens.key")).isNotEqualTo(half);
+        assertThat(files().get("hosts/b/tokens.key.pub")).isEqualTo(files().get("admin/tokens.key.pub"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"metadata-password", "tokens.key.pub"})
+    void warnsOfAnIncompleteRotation(String file) throws Exception {
+        prepare("a", "b", "c", "d").assertSucceeded(3);
+        Files.writeString(root().resolve("hosts/b").resolve(file), "rotated");
+
+        assertThat(prepare().assertSucceeded(1).err()).contains("hosts/b/" + file + " differs");
     }
 
     @ParameterizedTest
