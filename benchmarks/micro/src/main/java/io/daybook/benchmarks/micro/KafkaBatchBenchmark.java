@@ -28,6 +28,7 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
 
 /** Measures the proxy's work for a Kafka batch of JSON with LZ4, and a native reader's. One operation is one record. */
 @State(Scope.Thread)
@@ -44,6 +45,7 @@ import org.openjdk.jmh.annotations.State;
         })
 public class KafkaBatchBenchmark {
     private static final int RECORDS = 400;
+    private static final int BACKLOG_BATCHES = 32;
     private static final long TIME = 1_700_000_000_000L;
     private static final BatchStamp STAMP = new BatchStamp(7, 1, 3, 0, false, TIME, 0, 0, 0);
 
@@ -54,6 +56,7 @@ public class KafkaBatchBenchmark {
     private ConversionAccess conversion = new ConversionAccess(compressionType);
     private MemoryRecords sent = MemoryRecords.EMPTY;
     private StoredBatch stored = new StoredBatch(0, 0, new byte[0]);
+    private List<RecordBatch> backlog = List.of();
 
     @Setup
     public void fill() {
@@ -64,23 +67,31 @@ public class KafkaBatchBenchmark {
                 IntStream.range(0, RECORDS)
                         .mapToObj(i -> new SimpleRecord(TIME, json.key(0, i), json.value(0, i)))
                         .toArray(SimpleRecord[]::new));
-        try (RecordBatch batch = store()) {
+        try (RecordBatch batch = store(0)) {
             stored = batch.stored();
         }
+        backlog = IntStream.range(0, BACKLOG_BATCHES)
+                .mapToObj(index -> store((long) index * RECORDS))
+                .toList();
+    }
+
+    @TearDown
+    public void release() {
+        backlog.forEach(RecordBatch::close);
     }
 
     @Benchmark
     @OperationsPerInvocation(RECORDS)
     public int produce() {
-        try (RecordBatch batch = store()) {
+        try (RecordBatch batch = store(0)) {
             return batch.size();
         }
     }
 
     @Benchmark
-    @OperationsPerInvocation(RECORDS)
-    public int fetch() {
-        return fetches.send(stored);
+    @OperationsPerInvocation(BACKLOG_BATCHES * RECORDS)
+    public long fetch() {
+        return fetches.send(backlog);
     }
 
     @Benchmark
@@ -92,14 +103,14 @@ public class KafkaBatchBenchmark {
     }
 
     /** Converts the batch, and seals it as a writer does. */
-    private RecordBatch store() {
+    private RecordBatch store(long baseOffset) {
         EncodedRecords records = conversion.convert(sent);
         if (records.hasKafkaBody()) {
-            return records.batch(0, null, STAMP, PooledByteBufAllocator.DEFAULT);
+            return records.batch(baseOffset, null, STAMP, PooledByteBufAllocator.DEFAULT);
         }
         OpenBatch open = new OpenBatch(
                 PooledByteBufAllocator.DEFAULT,
-                0,
+                baseOffset,
                 false,
                 true,
                 false,

@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread safety: thread-safe. It has a lock because the pages belong to different threads.
  */
-final class PageQueue {
-    static final long LARGE_PAGE_BYTES = 128 << 10;
+public final class PageQueue {
+    public static final long LARGE_PAGE_BYTES = 128 << 10;
 
     /** The queue of this process. Reading and writing the pages takes about as many processors as encoding them. */
-    static final PageQueue SHARED =
+    public static final PageQueue SHARED =
             new PageQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
 
     private record Turn(EventExecutor thread, CompletableFuture<Boolean> begun) {}
@@ -42,7 +42,7 @@ final class PageQueue {
      * @param light whether the client has recently asked for little
      * @param thread the network thread that will encode the page, without a request context
      */
-    CompletableFuture<?> awaitTurn(long bytes, boolean light, EventExecutor thread) {
+    public CompletableFuture<?> awaitTurn(long bytes, boolean light, EventExecutor thread) {
         if (bytes < LARGE_PAGE_BYTES) {
             return CompletableFuture.completedFuture(true);
         }
@@ -59,7 +59,7 @@ final class PageQueue {
     }
 
     /** Returns the number of pages that wait for a turn. */
-    synchronized int waiting() {
+    public synchronized int waiting() {
         return waitingLight.size() + waiting.size();
     }
 

@@ -3,8 +3,10 @@ package io.daybook.proxy.kafka.api;
 import io.daybook.stream.StoredBatch;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordsSend;
@@ -58,12 +60,46 @@ public final class ResponseRecords implements BaseRecords {
         this.finished = finished;
         int total = 0;
         int shareable = 0;
+        boolean prepared = false;
         for (Batch batch : batches) {
             total += batch.size();
             shareable += batch.shareableBytes();
+            prepared |= batch instanceof PreparedBatches.Prepared;
         }
         this.size = total;
-        this.sharedBytes = shareable < SHARED_BYTES_MIN ? 0 : shareable;
+        this.sharedBytes = shareable < SHARED_BYTES_MIN && !prepared ? 0 : shareable;
+    }
+
+    /** Returns these batches, followed by those of {@code next}. */
+    public ResponseRecords append(ResponseRecords next) {
+        return batches.isEmpty()
+                ? next
+                : new ResponseRecords(
+                        Stream.concat(batches.stream(), next.batches.stream()).toList(),
+                        Stream.concat(finished.stream(), next.finished.stream()).toList());
+    }
+
+    /** Writes the batches that {@link #send} would have to write, and returns records that it only has to share. */
+    public ResponseRecords prepare(PreparedBatches buffers) {
+        List<Batch> result = new ArrayList<>();
+        int start = 0;
+        for (int end = 0; end <= batches.size(); end++) {
+            if (end < batches.size() && !isShared(batches.get(end))) {
+                continue;
+            }
+            if (start < end) {
+                result.add(buffers.write(batches.subList(start, end)));
+            }
+            if (end < batches.size()) {
+                result.add(batches.get(end));
+            }
+            start = end + 1;
+        }
+        return new ResponseRecords(result, finished);
+    }
+
+    private boolean isShared(Batch batch) {
+        return sharedBytes > 0 && batch.shareableBytes() > 0;
     }
 
     /** Returns how many bytes {@link #send} does not copy. */
@@ -78,7 +114,7 @@ public final class ResponseRecords implements BaseRecords {
      */
     public void send(ByteBuffer to, Consumer<ByteBuf> shared) {
         for (Batch batch : batches) {
-            if (sharedBytes > 0 && batch.shareableBytes() > 0) {
+            if (isShared(batch)) {
                 shared.accept(batch.share(to));
             } else {
                 batch.writeTo(to);

@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the connection's thread.
  */
 final class BatchBuffer {
+    /** {@link #take} converts no further batch once it has this much. It is the default limit of Kafka's consumers. */
+    static final int TAKE_BYTES = 1 << 20;
+
     private static final int BATCH_OVERHEAD_BYTES = 96;
     // An encoder takes more memory than a small result.
     private static final int DEFERRED_BYTES_MIN = 2 << 10;
@@ -174,7 +177,7 @@ final class BatchBuffer {
         List<ResponseRecords.Batch> taken = new ArrayList<>();
         List<StoredBatch> sent = new ArrayList<>();
         int size = 0;
-        while (!entries.isEmpty()) {
+        while (!entries.isEmpty() && size < TAKE_BYTES) {
             Entry next = entries.getFirst();
             boolean fits = next.estimate() <= bytesMax - size;
             boolean splits = maySplit ? size <= bytesMax / 2 : atLeastOne && size == 0;

@@ -3,8 +3,10 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.PreparedBatches;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.stream.LogStream;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,6 +50,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private final ServingOrder order = new ServingOrder();
     private final UnavailablePartitions unavailable = new UnavailablePartitions();
     private final RackRedirects redirects = new RackRedirects();
+    private final PreparedBatches prepared = new PreparedBatches(ByteBufAllocator.DEFAULT);
     private long respondedNanos;
 
     FetchConnection(FetchComponents components, FetchSession session, EventExecutor executor) {
@@ -62,7 +65,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private static int turnsMax(FetchComponents components) {
         long affordable =
                 components.readers().isScarce() ? 0 : components.responses().capacity() / BUDGET_BYTES_PER_TURN;
-        return (int) Math.max(TURNS_MIN, Math.min(TURNS_MAX, affordable));
+        return Math.clamp(affordable, TURNS_MIN, TURNS_MAX);
     }
 
     CompletableFuture<FetchResponse> fetch(KafkaRequest request) {
@@ -74,8 +77,9 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
             return CompletableFuture.completedFuture(FetchResponse.of(new FetchResponseData()
                     .setErrorCode(Errors.forException(refused).code())));
         }
-        PendingFetch fetch =
-                new PendingFetch(request, wanted, this, order, redirects, components, clock.nanos() - respondedNanos);
+        prepared.releaseUnsent();
+        PendingFetch fetch = new PendingFetch(
+                request, wanted, this, order, redirects, prepared, components, clock.nanos() - respondedNanos);
         current = fetch;
         fetch.start();
         return fetch.results().thenApply(results -> {
@@ -191,6 +195,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
         if (current != null) {
             current.cancel();
         }
+        prepared.releaseUnsent();
         session.close();
         turns.clear();
         readers.values().forEach(PartitionReader::close);

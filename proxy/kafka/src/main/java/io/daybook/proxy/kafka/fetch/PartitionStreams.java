@@ -80,11 +80,9 @@ final class PartitionStreams {
                 .isPresent();
     }
 
-    /** See {@link Brokers#readReplica}. The rack is empty if the consumer has none. */
+    /** See {@link Brokers#readReplica}. */
     Optional<Node> readReplica(Topic topic, Topic.Partition partition, String rack) {
-        return rack.isEmpty()
-                ? Optional.empty()
-                : brokers.readReplica(partition, topic.settings().replicationFactor(), rack);
+        return brokers.readReplica(partition, topic.settings().replicationFactor(), rack);
     }
 
     /** Returns whether {@code node} is still registered. */

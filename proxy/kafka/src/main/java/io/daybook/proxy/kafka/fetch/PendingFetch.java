@@ -3,10 +3,12 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.ends.DeferredCheck;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.PreparedBatches;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.service.Action;
+import io.daybook.proxy.transport.PageQueue;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
@@ -49,6 +51,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ReadWait} limits the wait for the offsets of a new reader, and for further records that would fit.
  * </ul>
  *
+ * <pre>
+ * WAITING  -> TAKING    the response is due; a large one takes its records in turns of the {@link PageQueue}
+ * TAKING   -> FINISHED  the results are complete
+ * any      -> FINISHED  the fetch is cancelled, or has failed
+ * </pre>
+ *
  * <p>Thread safety: confined to the connection's thread.
  */
 final class PendingFetch {
@@ -64,6 +72,14 @@ final class PendingFetch {
     private static final int RESPONSE_OVERHEAD_BYTES = 64;
     private static final int TOPIC_OVERHEAD_BYTES = 24;
     private static final int PARTITION_OVERHEAD_BYTES = 48;
+    // A turn takes the records of no further partition once it has this much.
+    private static final int TURN_BYTES = 256 << 10;
+
+    private enum State {
+        WAITING,
+        TAKING,
+        FINISHED
+    }
 
     /** The readers of the connection. */
     interface Readers {
@@ -130,6 +146,7 @@ final class PendingFetch {
     private final Readers readers;
     private final ServingOrder order;
     private final RackRedirects redirects;
+    private final PreparedBatches prepared;
     private final FetchComponents components;
     private final EventExecutor executor;
     private final Clock clock;
@@ -147,7 +164,13 @@ final class PendingFetch {
     private long timerNanos;
 
     private boolean checkScheduled;
-    private boolean finished;
+    private State state = State.WAITING;
+
+    // While the records are taken: their memory and size limit, their size so far, and the index of the next partition.
+    private final Reservation memory;
+    private int takenBytesMax;
+    private int takenBytes;
+    private int nextRank;
 
     /** @param pauseNanos the time since the connection's last response to a fetch */
     PendingFetch(
@@ -156,6 +179,7 @@ final class PendingFetch {
             Readers readers,
             ServingOrder order,
             RackRedirects redirects,
+            PreparedBatches prepared,
             FetchComponents components,
             long pauseNanos) {
         this.request = request;
@@ -163,6 +187,8 @@ final class PendingFetch {
         this.readers = readers;
         this.order = order;
         this.redirects = redirects;
+        this.prepared = prepared;
+        this.memory = components.responses().newReservation();
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
@@ -188,7 +214,7 @@ final class PendingFetch {
                     + target.topic().name().length();
         }
         long share = components.responses().capacity() / RESPONSE_BUDGET_DIVISOR;
-        return Math.max(RESPONSE_LIMIT_BYTES_MIN, Math.min(RESPONSE_LIMIT_BYTES_MAX, share)) - overhead;
+        return Math.clamp(share, RESPONSE_LIMIT_BYTES_MIN, RESPONSE_LIMIT_BYTES_MAX) - overhead;
     }
 
     /** Returns the result of each partition, in the order of the request. Completes on the connection's thread. */
@@ -271,8 +297,11 @@ final class PendingFetch {
     /** Names a proxy in the consumer's rack instead of serving the partition (KIP-392), and returns whether it did. */
     private boolean redirectToRack(Slot slot, Topic topic) {
         Topic.Partition partition = topic.partitions().get(slot.target.index());
-        Optional<Node> replica = components.streams().readReplica(topic, partition, message.rackId());
         ClientInformation client = request.context().clientInformation;
+        if (message.rackId().isEmpty() || !redirects.mayRedirect(client, slot.target, clock.nanos())) {
+            return false;
+        }
+        Optional<Node> replica = components.streams().readReplica(topic, partition, message.rackId());
         if (replica.isEmpty()
                 || !redirects.tryRedirect(client, slot.target, slot.offset, replica.get(), clock.nanos())) {
             return false;
@@ -453,19 +482,13 @@ final class PendingFetch {
                 refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED);
             }
         }
-        try (Reservation memory = components.responses().newReservation()) {
-            takeRecords(reserve(memory));
-            Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
-            boolean empty = ranked.stream().allMatch(slot -> slot.records.sizeInBytes() == 0);
-            slots.forEach((target, slot) -> all.put(target, result(slot, empty)));
-            stop();
-            readers.onFinished();
-            results.complete(all);
-        }
+        state = State.TAKING;
+        takenBytesMax = reserve();
+        awaitTurn();
     }
 
     /** Reserves memory and returns the records' size limit. Without free memory, that is what the buffers reserved. */
-    private int reserve(Reservation memory) {
+    private int reserve() {
         long available = 0;
         long reserved = 0;
         for (Slot slot : slots.values()) {
@@ -477,21 +500,58 @@ final class PendingFetch {
                 : (int) Math.min(reserved, recordBytesMax);
     }
 
-    private void takeRecords(int bytesMax) {
-        int used = 0;
-        for (Slot slot : ranked) {
-            if (slot.availableBytes() == 0) {
-                continue;
-            }
-            int free = Math.max(0, bytesMax - used);
-            slot.records = Objects.requireNonNull(slot.reader)
-                    .take(Math.min(slot.bytesMax, free), used == 0, slot.bytesMax <= free);
-            // A partition that was cut short by the response's size limit keeps its place in the serving order.
-            if (slot.records.sizeInBytes() > 0 && (used == 0 || slot.bytesMax <= free || slot.availableBytes() == 0)) {
-                order.onServed(slot.target, ranked.size());
-            }
-            used += slot.records.sizeInBytes();
+    private void awaitTurn() {
+        long bytes = 0;
+        boolean behind = false;
+        for (Slot slot : ranked.subList(nextRank, ranked.size())) {
+            bytes += slot.availableBytes();
+            behind |= slot.reader != null && slot.reader.buffer().end() < slot.reader.tail();
         }
+        // The turn fails only if the connection's thread has stopped, which cancels this fetch.
+        PageQueue.SHARED
+                .awaitTurn(Math.min(bytes, takenBytesMax - takenBytes), !behind, executor)
+                .thenRun(() -> step(State.TAKING, this::takeTurn));
+    }
+
+    private void takeTurn() {
+        int firstRank = nextRank;
+        int turnEnd = takenBytes + TURN_BYTES;
+        while (nextRank < ranked.size() && takenBytes < turnEnd) {
+            if (takeRecords(ranked.get(nextRank))) {
+                nextRank++;
+            }
+        }
+        if (nextRank < ranked.size()) {
+            ranked.subList(firstRank, nextRank + 1).forEach(slot -> slot.records = slot.records.prepare(prepared));
+            awaitTurn();
+            return;
+        }
+        Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
+        slots.forEach((target, slot) -> all.put(target, result(slot, takenBytes == 0)));
+        stop();
+        readers.onFinished();
+        results.complete(all);
+    }
+
+    /** Takes the next records of a partition, and returns whether they are its last ones in this response. */
+    private boolean takeRecords(Slot slot) {
+        int before = takenBytes - slot.records.sizeInBytes();
+        int free = Math.max(0, takenBytesMax - before);
+        if (slot.availableBytes() > 0) {
+            int left = Math.min(slot.bytesMax, free) - slot.records.sizeInBytes();
+            ResponseRecords next =
+                    Objects.requireNonNull(slot.reader).take(left, takenBytes == 0, slot.bytesMax <= free);
+            slot.records = slot.records.append(next);
+            takenBytes += next.sizeInBytes();
+            if (next.sizeInBytes() >= BatchBuffer.TAKE_BYTES && next.sizeInBytes() < left) {
+                return false;
+            }
+        }
+        // A partition that was cut short by the response's size limit keeps its place in the serving order.
+        if (slot.records.sizeInBytes() > 0 && (before == 0 || slot.bytesMax <= free || slot.availableBytes() == 0)) {
+            order.onServed(slot.target, ranked.size());
+        }
+        return true;
     }
 
     private PartitionData result(Slot slot, boolean emptyResponse) {
@@ -527,14 +587,18 @@ final class PendingFetch {
                 .setLogStartOffset(FetchResponse.INVALID_LOG_START_OFFSET);
     }
 
-    /** Runs a step unless the fetch has finished. An unexpected exception closes the connection. */
     private void step(Runnable step) {
-        if (finished) {
+        step(State.WAITING, step);
+    }
+
+    /** Runs a step if the fetch is still in its state. An unexpected exception closes the connection. */
+    private void step(State expected, Runnable step) {
+        if (state != expected) {
             return;
         }
         try {
             step.run();
-        } catch (RuntimeException failure) {
+        } catch (RuntimeException | Error failure) {
             stop();
             results.completeExceptionally(failure);
         }
@@ -546,10 +610,11 @@ final class PendingFetch {
     }
 
     private void stop() {
-        if (!finished) {
+        if (state != State.FINISHED) {
             components.ends().deferredCheck().addFetches(-1);
+            memory.close();
         }
-        finished = true;
+        state = State.FINISHED;
         if (timer != null) {
             timer.cancel(false);
         }

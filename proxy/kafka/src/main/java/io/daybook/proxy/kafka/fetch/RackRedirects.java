@@ -36,28 +36,37 @@ final class RackRedirects {
     private final Map<FetchTarget, Redirect> latest = new LinkedHashMap<>();
     // The proxies that this consumer leaves only after a disconnection.
     private final Set<Node> replicas = new HashSet<>();
+    // Whether the software of the last client that was checked stalls at a read replica that is down.
+    private ClientInformation checkedClient = ClientInformation.EMPTY;
+    private boolean stalls;
 
     /** @param backoffNanos how long after {@code sentNanos} the next redirect is due; 0 until the consumer returns */
     private record Redirect(long offset, long sentNanos, long backoffNanos) {}
 
-    /** Returns whether a fetch at {@code offset} may be redirected, and if so records that it is. */
-    boolean tryRedirect(ClientInformation client, FetchTarget target, long offset, Node replica, long nowNanos) {
-        if (STALLING_SOFTWARE
-                .matcher(client.softwareName() + " " + client.softwareVersion())
-                .matches()) {
-            return false;
+    /** Returns false if {@link #tryRedirect} would, whatever the offset. This saves the search for a read replica. */
+    boolean mayRedirect(ClientInformation client, FetchTarget target, long nowNanos) {
+        if (!client.equals(checkedClient)) {
+            checkedClient = client;
+            stalls = STALLING_SOFTWARE
+                    .matcher(client.softwareName() + " " + client.softwareVersion())
+                    .matches();
         }
         forgetOld(nowNanos);
+        Redirect last = latest.get(target);
+        return !stalls && (last == null || nowNanos - last.sentNanos() >= last.backoffNanos());
+    }
+
+    /** Returns whether a fetch at {@code offset} may be redirected, and if so records that it is. */
+    boolean tryRedirect(ClientInformation client, FetchTarget target, long offset, Node replica, long nowNanos) {
+        if (!mayRedirect(client, target, nowNanos)) {
+            return false;
+        }
         Redirect last = latest.get(target);
         if (last != null) {
             long elapsed = nowNanos - last.sentNanos();
             if (last.backoffNanos() == 0 && last.offset() == offset) {
-                long serveNanos =
-                        Math.max(BACKOFF_MIN_NANOS, Math.min(BACKOFF_MAX_NANOS, BACKOFF_PER_TIME_AWAY * elapsed));
+                long serveNanos = Math.clamp(BACKOFF_PER_TIME_AWAY * elapsed, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
                 latest.put(target, new Redirect(offset, last.sentNanos(), elapsed + serveNanos));
-                return false;
-            }
-            if (elapsed < last.backoffNanos()) {
                 return false;
             }
             latest.remove(target);

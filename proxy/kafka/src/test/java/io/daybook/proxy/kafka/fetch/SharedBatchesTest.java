@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.proxy.kafka.api.PreparedBatches;
 import io.daybook.proxy.kafka.api.ResponseFrame;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.stream.StoredBatch;
@@ -20,6 +21,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.ResponseHeader;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -44,6 +46,27 @@ final class SharedBatchesTest {
                         .<ResponseRecords.Batch>map(batch -> new UnchangedBatch(batch, HEADER_BYTES))
                         .toList(),
                 stored);
+    }
+
+    @Test
+    void preparesWhatItWouldCopyAndFreesItIfTheResponseIsDropped() {
+        UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(true);
+        PreparedBatches buffers = new PreparedBatches(allocator);
+        ResponseRecords converted = new ResponseRecords(List.of(new EncodedBatch(new byte[] {1, 2, 3}, 1)));
+        ResponseRecords mixed = converted.append(records(30)).append(converted).append(converted);
+        ByteBuffer expected = ByteBuffer.allocate(mixed.sizeInBytes());
+        mixed.writeTo(expected);
+
+        ResponseRecords prepared = mixed.prepare(buffers).prepare(buffers);
+
+        assertThat(prepared.sharedBytes()).isEqualTo(mixed.sharedBytes() + 9);
+        assertThat(allocator.metric().usedDirectMemory()).isEqualTo(9);
+        ByteBuffer written = ByteBuffer.allocate(prepared.sizeInBytes());
+        prepared.writeTo(written);
+        assertThat(written.flip()).isEqualTo(expected.flip());
+        buffers.releaseUnsent();
+        assertThat(allocator.metric().usedDirectMemory()).isZero();
+        memory.forEach(ByteBuf::release);
     }
 
     @ParameterizedTest
