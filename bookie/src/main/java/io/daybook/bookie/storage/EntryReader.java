@@ -28,6 +28,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks up entries in the index and reads them from the entry logs. It runs on one read loop, which may block, and
@@ -37,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * as an absent entry (R27, R29).
  */
 final class EntryReader {
+    private static final Logger LOG = LoggerFactory.getLogger(EntryReader.class);
+
     /**
      * Verified reads of at least this size use direct I/O. That halves their CPU cost, and keeps repairs and scans from
      * filling the page cache.
@@ -59,6 +63,7 @@ final class EntryReader {
     private final int openFilesMax;
     private final Timer readTimer;
     private boolean closed;
+    private boolean unverifiedReadsFail;
     private volatile BiConsumer<Long, Long> onDamage = (ledgerId, entryId) -> {};
     // The open files, least recently used first. This is not a Caffeine cache because the limit on descriptors is
     // strict: an evicted file must be closed immediately, on this loop, and must never be the one that a read is about
@@ -139,6 +144,7 @@ final class EntryReader {
                     if (records == null) {
                         closeAfterFailure(key, opened, file);
                     }
+                    noteUnverifiedOutcome(plan.file(), failure);
                     if (!result.complete(records) && records != null) {
                         records.release();
                     }
@@ -146,6 +152,20 @@ final class EntryReader {
             });
         });
         return result;
+    }
+
+    /** Warns once if unverified reads begin to fail, because the verified reads that replace them may report nothing. */
+    private void noteUnverifiedOutcome(long file, @Nullable Throwable failure) {
+        if (failure != null && (closed || !entryLog.has(file))) {
+            return;
+        }
+        if (failure != null && !unverifiedReadsFail) {
+            LOG.warn(
+                    "cannot send entry log {} as it is stored, so it is read more slowly: {}",
+                    file,
+                    failure.toString());
+        }
+        unverifiedReadsFail = failure != null;
     }
 
     private @Nullable UnverifiedRead plan(UnverifiedRecords.Query query, long last) {

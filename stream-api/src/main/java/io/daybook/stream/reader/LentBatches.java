@@ -30,13 +30,21 @@ final class LentBatches {
         if (!lending || batch.size() < BATCH_BYTES_MIN || batch.header().sparse()) {
             return batch.stored();
         }
-        while (!leases.isEmpty() && (!leases.element().isLent() || bytes + batch.size() > LENT_BYTES_MAX)) {
+        forgetReturned();
+        while (!leases.isEmpty() && bytes + batch.size() > LENT_BYTES_MAX) {
             revokeOldest();
         }
         BufferLease lease = new BufferLease(batch.frame());
         leases.add(lease);
         bytes += lease.size();
         return new StoredBatch(batch.header().baseOffset(), batch.header().recordCount(), new byte[0], lease);
+    }
+
+    /** Drops the oldest leases that have ended, because they may refer to a copy that no budget counts. */
+    void forgetReturned() {
+        while (!leases.isEmpty() && !leases.element().isLent()) {
+            revokeOldest();
+        }
     }
 
     /** Takes all buffers back. */

@@ -338,6 +338,7 @@ final class ReadAhead {
     /** Notes that the application has started another read, and no longer needs the result of the last one. */
     void onRead() {
         pageBytes = 0;
+        lent.forgetReturned();
     }
 
     /** Discards buffered records if the reader is well above its allowance, and updates its account. */
