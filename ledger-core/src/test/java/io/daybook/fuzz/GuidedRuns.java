@@ -88,7 +88,6 @@ final class GuidedRuns {
                 "-Xmn16m",
                 "-XX:MaxDirectMemorySize=64m",
                 "-XX:+UseSerialGC",
-                "-Dfile.encoding=UTF-8",
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",

@@ -213,6 +213,11 @@ class RollingUpgradeTest {
             for (Server server : List.of(proxies.get(0), proxies.get(1), zooKeeper)) {
                 restart("roll back", server, false);
             }
+            if (hasArchive) {
+                // The index was written by a newer RocksDB.
+                restart("roll back", bookies.getFirst(), false);
+                assertThat(directory.resolve("b1.log")).content().doesNotContain("rebuilding");
+            }
 
             finished = true;
             loads.forEach(load -> assertThat(load.ended).as(load.stream).succeedsWithin(STEP_TIMEOUT));

@@ -3,6 +3,9 @@ package io.daybook.proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.tls.TestAuthority;
 import io.daybook.base.tls.TlsConfig;
@@ -14,6 +17,7 @@ import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.netty.handler.ssl.ClientAuth;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -86,6 +90,31 @@ class ProxyTlsTest {
         return proxy;
     }
 
+    @Test
+    void usesTheTlsEngineOfTheJdk() throws Exception {
+        ServerBuilder builder = Server.builder()
+                .https(new InetSocketAddress("127.0.0.1", 0))
+                .service(
+                        "/",
+                        (context, request) ->
+                                HttpResponse.of(context.sslSession().getClass().getName()));
+        try (ProxyTls tls = ProxyTls.open(authority.peer("proxy/engine"))) {
+            tls.protect(builder, ClientAuth.NONE);
+            Server server = builder.build();
+            server.start().join();
+            try (SSLSocket socket = socket(server.activeLocalPort(), null)) {
+                socket.getOutputStream()
+                        .write("GET / HTTP/1.1\r\nHost: proxy\r\nConnection: close\r\n\r\n"
+                                .getBytes(StandardCharsets.US_ASCII));
+
+                assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
+                        .contains("sun.security.ssl");
+            } finally {
+                server.close();
+            }
+        }
+    }
+
     // ---- clients
 
     /** A key manager that presents its certificate even if the server asks for a different issuer. */
@@ -133,6 +162,10 @@ class ProxyTlsTest {
     }
 
     private static SSLSocket socket(ProxyServer proxy, @Nullable TlsCredentials presented) throws Exception {
+        return socket(proxy.address().port(), presented);
+    }
+
+    private static SSLSocket socket(int port, @Nullable TlsCredentials presented) throws Exception {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         trusted.setCertificateEntry(
@@ -145,8 +178,7 @@ class ProxyTlsTest {
                 presented == null ? null : new KeyManager[] {new FixedKeyManager(presented)},
                 trust.getTrustManagers(),
                 null);
-        return (SSLSocket) context.getSocketFactory()
-                .createSocket("127.0.0.1", proxy.address().port());
+        return (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
     }
 
     /** Sends a request over TLS, and returns the first line of the response. */

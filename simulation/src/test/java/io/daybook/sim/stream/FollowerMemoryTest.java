@@ -21,6 +21,7 @@ import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,6 +75,20 @@ class FollowerMemoryTest {
 
         assertThat(memory.responses().used()).isZero();
         assertThat(memory.readers().used()).isZero();
+    }
+
+    @Test
+    void keepsALargeStoredBatchOffTheHeapWhileCatchingUp() {
+        byte[] incompressible = new byte[20_000];
+        new Random(1).nextBytes(incompressible);
+        world.await(writer.append(LogRecord.of(incompressible)));
+        append(1);
+        StreamReader follower = tails.follow(stream, 0, ReaderOptions.DEFAULT.withStored(true), response());
+
+        Records records = world.await(follower.next(1, 1, LONG_WAIT));
+
+        assertThat(records.batches().getFirst().lease()).isNotNull();
+        follower.close();
     }
 
     @Test

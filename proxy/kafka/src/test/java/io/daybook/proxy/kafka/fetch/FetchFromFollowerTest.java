@@ -161,7 +161,9 @@ final class FetchFromFollowerTest {
                     .filteredOn(partition -> partition.leader().id() != localId)
                     .allSatisfy(partition -> assertThat(readReplica(consumer, partition.partition()))
                             .isEqualTo(localId));
-            assertThat(count(local, "daybook.client.read.bytes")).isPositive();
+            // Hedged reads can leave the zone on a busy machine. Without zones, two thirds of the bytes would.
+            assertThat(2 * count(local, "daybook.client.read.cross.zone.bytes"))
+                    .isLessThan(count(local, "daybook.client.read.bytes"));
 
             bookies.crash(0);
             proxies.stop(local);
