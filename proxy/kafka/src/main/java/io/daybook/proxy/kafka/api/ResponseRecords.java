@@ -79,7 +79,10 @@ public final class ResponseRecords implements BaseRecords {
                         Stream.concat(finished.stream(), next.finished.stream()).toList());
     }
 
-    /** Writes the batches that {@link #send} would have to write, and returns records that it only has to share. */
+    /**
+     * Writes the batches that {@link #send} would have to write, and returns records that it only has to share. They
+     * replace this object.
+     */
     public ResponseRecords prepare(PreparedBatches buffers) {
         List<Batch> result = new ArrayList<>();
         int start = 0;
@@ -95,7 +98,11 @@ public final class ResponseRecords implements BaseRecords {
             }
             start = end + 1;
         }
-        return new ResponseRecords(result, finished);
+        if (!result.stream().allMatch(PreparedBatches.Prepared.class::isInstance)) {
+            return new ResponseRecords(result, finished);
+        }
+        finished.forEach(StoredBatch::release);
+        return new ResponseRecords(result);
     }
 
     private boolean isShared(Batch batch) {

@@ -112,6 +112,8 @@ final class PendingFetch {
         private @Nullable PartitionReader reader;
         private Errors refusal = Errors.NONE;
         private @Nullable Node readReplica;
+        // The available bytes when the response became due. A partition without any is not served in a later turn.
+        private long dueBytes;
         private ResponseRecords records = ResponseRecords.EMPTY;
 
         Slot(FetchTarget target, FetchTarget.Position wanted, long rank) {
@@ -469,18 +471,11 @@ final class PendingFetch {
     // ---- the response
 
     private void finish() {
-        // A permission may have been revoked while this fetch was waiting.
-        Map<String, Boolean> permitted = new HashMap<>();
         for (Slot slot : ranked) {
-            PartitionReader reader = slot.reader;
-            if (reader == null) {
-                continue;
+            if (slot.reader != null) {
+                slot.reader.onDue();
             }
-            reader.onDue();
-            if (!permitted.computeIfAbsent(
-                    reader.partition().topic(), name -> request.caller().permits(Action.READ, name))) {
-                refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED);
-            }
+            slot.dueBytes = slot.availableBytes();
         }
         state = State.TAKING;
         takenBytesMax = reserve();
@@ -492,7 +487,7 @@ final class PendingFetch {
         long available = 0;
         long reserved = 0;
         for (Slot slot : slots.values()) {
-            available += slot.availableBytes();
+            available += slot.dueBytes;
             reserved += slot.reader == null ? 0 : slot.reader.buffer().reservedBytes();
         }
         return memory.tryResize(Math.min(available, recordBytesMax))
@@ -504,7 +499,7 @@ final class PendingFetch {
         long bytes = 0;
         boolean behind = false;
         for (Slot slot : ranked.subList(nextRank, ranked.size())) {
-            bytes += slot.availableBytes();
+            bytes += Math.max(0, slot.dueBytes - slot.records.sizeInBytes());
             behind |= slot.reader != null && slot.reader.buffer().end() < slot.reader.tail();
         }
         // The turn fails only if the connection's thread has stopped, which cancels this fetch.
@@ -523,11 +518,29 @@ final class PendingFetch {
         }
         if (nextRank < ranked.size()) {
             ranked.subList(firstRank, nextRank + 1).forEach(slot -> slot.records = slot.records.prepare(prepared));
+            // The buffers no longer count these records, and may have received more than was reserved.
+            memory.resize(Math.max(memory.bytes(), takenBytes));
             awaitTurn();
-            return;
+        } else {
+            respond();
+        }
+    }
+
+    private void respond() {
+        // A permission may have been revoked while this fetch was waiting.
+        Map<String, Boolean> permitted = new HashMap<>();
+        for (Slot slot : ranked) {
+            if (slot.reader != null
+                    && !permitted.computeIfAbsent(
+                            slot.reader.partition().topic(),
+                            name -> request.caller().permits(Action.READ, name))) {
+                slot.records = ResponseRecords.EMPTY;
+                refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED);
+            }
         }
         Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
-        slots.forEach((target, slot) -> all.put(target, result(slot, takenBytes == 0)));
+        boolean empty = ranked.stream().allMatch(slot -> slot.records.sizeInBytes() == 0);
+        slots.forEach((target, slot) -> all.put(target, result(slot, empty)));
         stop();
         readers.onFinished();
         results.complete(all);
@@ -535,12 +548,13 @@ final class PendingFetch {
 
     /** Takes the next records of a partition, and returns whether they are its last ones in this response. */
     private boolean takeRecords(Slot slot) {
-        int before = takenBytes - slot.records.sizeInBytes();
+        int size = slot.records.sizeInBytes();
+        int before = takenBytes - size;
         int free = Math.max(0, takenBytesMax - before);
-        if (slot.availableBytes() > 0) {
-            int left = Math.min(slot.bytesMax, free) - slot.records.sizeInBytes();
-            ResponseRecords next =
-                    Objects.requireNonNull(slot.reader).take(left, takenBytes == 0, slot.bytesMax <= free);
+        if (slot.dueBytes > 0) {
+            int left = Math.min(slot.bytesMax, free) - size;
+            boolean maySplit = slot.bytesMax <= free && size <= left;
+            ResponseRecords next = Objects.requireNonNull(slot.reader).take(left, takenBytes == 0, maySplit);
             slot.records = slot.records.append(next);
             takenBytes += next.sizeInBytes();
             if (next.sizeInBytes() >= BatchBuffer.TAKE_BYTES && next.sizeInBytes() < left) {

@@ -69,6 +69,17 @@ final class SharedBatchesTest {
         memory.forEach(ByteBuf::release);
     }
 
+    @Test
+    void releasesTheStoredBatchesThatItHasCopiedInAdvance() {
+        PreparedBatches buffers = new PreparedBatches(UnpooledByteBufAllocator.DEFAULT);
+
+        ResponseRecords prepared = records(2).prepare(buffers);
+
+        assertThat(prepared.sharedBytes()).isEqualTo(2 * BATCH_BYTES);
+        assertThat(memory).allMatch(buffer -> buffer.refCnt() == 0);
+        buffers.releaseUnsent();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 30, 700})
     void sendsTheSameBytesAsACopyAndThenFreesThem(int batches) {
