@@ -219,6 +219,12 @@ final class DaybookProcess implements AutoCloseable {
         return all.toString();
     }
 
+    /** Returns the largest resident size that the running process has had. */
+    long residentBytesMax() throws IOException {
+        String status = Files.readString(Path.of("/proc/" + process.pid(), "status"));
+        return Long.parseLong(status.replaceAll("(?s).*VmHWM:\\s*(\\d+) kB.*", "$1")) << 10;
+    }
+
     int exitCode() throws InterruptedException {
         return process.waitFor();
     }

@@ -16,8 +16,6 @@ import io.daybook.ledger.client.LedgerClients;
 import io.daybook.suite.NumberProperty;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ResourceLeakDetector;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +98,8 @@ class OverloadTest {
             long began = System.nanoTime();
             while (System.nanoTime() - began < RUN.toNanos()) {
                 sustained = Math.max(sustained, load(clients, writers, 2 * sustained));
-                System.out.printf("%,d entries/s at best, %d MiB at most%n", sustained, residentMax(bookie) >> 20);
+                System.out.printf(
+                        "%,d entries/s at best, %d MiB at most%n", sustained, bookie.residentBytesMax() >> 20);
             }
 
             System.out.printf(
@@ -109,7 +108,7 @@ class OverloadTest {
                     RUN,
                     rate(acknowledged.get(), began),
                     rate(read.get(), began),
-                    residentMax(bookie) >> 20,
+                    bookie.residentBytesMax() >> 20,
                     refusals);
             assertThat(bookie.process().isAlive()).isTrue();
             assertThat(untypedFailures).isEmpty();
@@ -117,7 +116,7 @@ class OverloadTest {
                     .as("rejected requests, which prove that the bookie was overloaded")
                     .isNotEmpty();
             assertThat(read).as("entries read").hasPositiveValue();
-            assertThat(residentMax(bookie)).isLessThan(MEMORY_LIMIT_BYTES * 11 / 10);
+            assertThat(bookie.residentBytesMax()).isLessThan(MEMORY_LIMIT_BYTES * 11 / 10);
         } finally {
             clients.forEach(LedgerClient::close);
         }
@@ -153,12 +152,6 @@ class OverloadTest {
 
     private static long rate(long count, long sinceNanos) {
         return Math.round(count * 1e9 / (System.nanoTime() - sinceNanos));
-    }
-
-    /** Returns the bookie's peak resident memory in bytes. */
-    private static long residentMax(DaybookProcess bookie) throws IOException {
-        String status = Files.readString(Path.of("/proc/" + bookie.process().pid(), "status"));
-        return Long.parseLong(status.replaceAll("(?s).*VmHWM:\\s*(\\d+) kB.*", "$1")) << 10;
     }
 
     /**
