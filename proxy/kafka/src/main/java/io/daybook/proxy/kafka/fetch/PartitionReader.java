@@ -395,6 +395,17 @@ final class PartitionReader implements CatchUpTurns.Holder {
         readAhead();
     }
 
+    /** Returns whether this reader is reading history, and has not yet buffered the last known record. */
+    boolean isCatchingUp() {
+        return source != null && isCatchingUp(source);
+    }
+
+    /** Discards the current fetch's confirmation of the tail, because it rests on an earlier check of the owners. */
+    void confirmAgain() {
+        existingEnd = -1;
+        check.onFetch(0);
+    }
+
     /** Returns whether {@link #tail} includes all records that were acknowledged before the current fetch. */
     boolean isConfirmed() {
         return existingEnd >= 0;
@@ -488,9 +499,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     /** Takes records as {@link BatchBuffer#take} does. If they cannot be decoded, the reader fails instead. */
-    ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
+    ResponseRecords take(long end, int bytesMax, boolean atLeastOne, boolean maySplit) {
         try {
-            ResponseRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
+            ResponseRecords records = buffer.take(end, bytesMax, atLeastOne, maySplit);
 
             servedInTurn |= records.sizeInBytes() > 0;
             readAhead();
