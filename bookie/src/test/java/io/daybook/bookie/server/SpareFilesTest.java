@@ -14,6 +14,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the reuse of obsolete entry logs as bulk files. {@link BulkCrashTest} covers power failures. */
 final class SpareFilesTest {
@@ -93,6 +95,19 @@ final class SpareFilesTest {
         assertThat(bookie.spareFiles())
                 .as("at most a last file that was too short to lend")
                 .hasSizeLessThan(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void reusesFilesOfAnEarlierProcessOnlyWithDirectIo(boolean direct) {
+        bookie.crash();
+        bookie.disk.directReads = direct;
+        bookie.start().enterBulkMode(2);
+        write(2);
+
+        bookie.collect(1);
+
+        assertThat(bookie.spareFiles().isEmpty()).isNotEqualTo(direct);
     }
 
     @Test
