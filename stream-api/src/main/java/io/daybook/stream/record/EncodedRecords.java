@@ -31,6 +31,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     // Has format version 2, which can hold any record. A body does not depend on the version of its batch.
     private static final BatchStamp PLACEHOLDER_STAMP = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0, 0);
 
+    // With a Kafka body, this describes the ordinary form, but has no bytes.
     private final EncodedBody body;
     private final RecordSummary summary;
     private final @Nullable KafkaBody kafkaBody;
@@ -38,12 +39,16 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
 
     /** Takes ownership of {@code summary}, which must not change afterwards. */
     EncodedRecords(EncodedBody body, RecordSummary summary) {
-        this(body, summary, null);
+        this.kafkaBody = null;
+        this.body = body;
+        this.summary = summary;
     }
 
-    private EncodedRecords(EncodedBody body, RecordSummary summary, @Nullable KafkaBody kafkaBody) {
-        this.kafkaBody = kafkaBody;
-        this.body = body;
+    /** Creates records whose ordinary form has {@code plainLength} bytes, and is built only on demand. */
+    EncodedRecords(KafkaBody stored, int count, int plainLength, RecordSummary summary) {
+        this.kafkaBody = stored;
+        this.body =
+                new EncodedBody(Codec.NONE, new byte[0], 0, count, plainLength, LogRecord.NO_TXID, LogRecord.NO_TXID);
         this.summary = summary;
     }
 
@@ -145,7 +150,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     /** Returns the records from index {@code first} on, without decoding them. They must have no transaction ids. */
     public EncodedRecords from(int first) {
         Check.state(!body.hasTxids() && first < size(), "cannot skip %s encoded records", first);
-        ByteBuf plain = plainBytes(body);
+        ByteBuf plain = plainBytes(body());
         try {
             RecordCursor cursor = RecordCursor.of(body, plain.nioBuffer().slice());
             RecordSummary rest = new RecordSummary();
@@ -173,7 +178,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
      * that.
      */
     public EncodedRecords storedAs(KafkaBody stored) {
-        return new EncodedRecords(body, summary, stored);
+        return new EncodedRecords(stored, body.count(), body.plainLength(), summary);
     }
 
     /** Returns whether the records are stored as a {@link KafkaBody}. */
@@ -181,9 +186,31 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         return kafkaBody != null;
     }
 
-    /** Returns the body as it was received, which is also its stored form unless there is a {@link KafkaBody}. */
+    /**
+     * Returns the body as it was received, which is also its stored form. A {@link KafkaBody} is instead expanded, on
+     * every call.
+     */
     public EncodedBody body() {
-        return body;
+        if (kafkaBody == null) {
+            return body;
+        }
+        ByteBuf plain = KafkaBody.expand(kafkaBody.bytes(), 0, body.count(), body.plainLength());
+        return RecordEncoder.body(plain.array(), body.plainLength(), body.count(), Codec.NONE);
+    }
+
+    /** Returns the size of the body after decompression. */
+    public int plainLength() {
+        return body.plainLength();
+    }
+
+    /** Returns the size of the body in its stored form. */
+    public int storedLength() {
+        return (kafkaBody == null ? body.bytes() : kafkaBody.bytes()).length;
+    }
+
+    /** Returns whether the records have transaction ids. */
+    public boolean hasTxids() {
+        return body.hasTxids();
     }
 
     /** Returns the total size of all keys, headers and values. */
@@ -212,7 +239,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
 
     /** Appends the decompressed records to {@code to}, which is borrowed. */
     void writePlain(ByteBuf to) {
-        ByteBuf plain = plainBytes(body);
+        ByteBuf plain = plainBytes(body());
         to.writeBytes(plain);
         plain.release();
     }

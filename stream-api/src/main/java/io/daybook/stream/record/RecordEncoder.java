@@ -10,6 +10,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,10 +24,12 @@ public final class RecordEncoder {
     /** The txid delta of a record in a batch without application-assigned txids. */
     static final long NO_TXID_DELTA = -1;
 
-    private final ByteBuf bytes;
+    // Null if the records are only measured.
+    private final @Nullable ByteBuf bytes;
     private final RecordSummary summary = new RecordSummary();
     private final HeaderFields headerFields = new HeaderFields();
     private int count;
+    private int encodedBytes;
     private boolean finished;
 
     /**
@@ -41,6 +44,15 @@ public final class RecordEncoder {
     /** Creates an encoder that borrows an empty, unpooled heap buffer until {@link #finish}. */
     public RecordEncoder(ByteBuf scratch) {
         this.bytes = scratch;
+    }
+
+    private RecordEncoder() {
+        this.bytes = null;
+    }
+
+    /** Returns an encoder that validates and measures records without copying them, for {@link #finishAs}. */
+    public static RecordEncoder measuring() {
+        return new RecordEncoder();
     }
 
     /**
@@ -69,14 +81,17 @@ public final class RecordEncoder {
                     "the records are over the limit of %d bytes for one batch; append fewer records at a time"
                             .formatted(RecordFormat.BODY_BYTES_MAX));
         }
-        writePrefix(bytes, size, attrs, NO_TXID_DELTA, eventTime, keyLength);
-        if (key != null) {
-            copy(key, bytes);
+        if (bytes != null) {
+            writePrefix(bytes, size, attrs, NO_TXID_DELTA, eventTime, keyLength);
+            if (key != null) {
+                copy(key, bytes);
+            }
+            headerFields.writeMeasured(bytes, headers);
+            if (value != null) {
+                copy(value, bytes);
+            }
         }
-        headerFields.writeMeasured(bytes, headers);
-        if (value != null) {
-            copy(value, bytes);
-        }
+        encodedBytes += (int) (Uvarint.size(size) + size);
         summary.add(key != null, content, eventTime, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
         count++;
     }
@@ -91,12 +106,12 @@ public final class RecordEncoder {
 
     /** Returns the records so far, without copying them. */
     ByteBuf plain() {
-        return bytes;
+        return Objects.requireNonNull(bytes, "the records were only measured");
     }
 
     /** Returns the size in bytes of the records so far, before compression. */
     public int size() {
-        return bytes.writerIndex();
+        return encodedBytes;
     }
 
     /**
@@ -107,11 +122,26 @@ public final class RecordEncoder {
      * @throws StreamException.Invalid if no record was added
      */
     public EncodedRecords finish(Codec codec) {
+        end();
+        return new EncodedRecords(body(plain().array(), size(), count, codec), summary);
+    }
+
+    /**
+     * Returns the records in the form of {@code stored}, which must expand to exactly these records. No record may be
+     * added afterwards.
+     *
+     * @throws StreamException.Invalid if no record was added
+     */
+    public EncodedRecords finishAs(KafkaBody stored) {
+        end();
+        return new EncodedRecords(stored, count, size(), summary);
+    }
+
+    private void end() {
         if (count == 0) {
             throw new StreamException.Invalid("an append needs at least one record");
         }
         finished = true;
-        return new EncodedRecords(body(bytes.array(), size(), count, codec), summary);
     }
 
     /** Returns a body with a copy of the first {@code length} bytes of {@code plain}; see {@link #finish}. */

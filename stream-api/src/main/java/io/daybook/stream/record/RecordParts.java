@@ -56,7 +56,7 @@ public final class RecordParts extends AbstractList<LogRecord> implements Immuta
         for (EncodedRecords part : parts) {
             records += part.size();
             content += part.contentBytes();
-            plain += part.body().plainLength();
+            plain += part.plainLength();
         }
         this.count = records;
         this.contentBytes = content;

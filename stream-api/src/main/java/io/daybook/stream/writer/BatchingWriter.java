@@ -795,7 +795,7 @@ final class BatchingWriter implements StreamWriter {
         for (AppendRequest part : parts) {
             ProducerSequence producer = part.options.producer();
             if (producer != null) {
-                int bytes = Objects.requireNonNull(part.encodedRecords()).body().plainLength();
+                int bytes = Objects.requireNonNull(part.encodedRecords()).plainLength();
                 env.producers().assign(producer, offset, part.count, part.frameEnd, bytes);
             }
             batches.addUnchanged(part, offset);

@@ -90,7 +90,7 @@ final class PendingBatch {
             batch.beginAppends(producer, request.count, request.appendSizes());
         }
         EncodedRecords encoded = request.encodedRecords();
-        if (encoded != null && !encoded.body().hasTxids()) {
+        if (encoded != null && !encoded.hasTxids()) {
             batch.add(encoded);
         } else {
             for (int i = 0; i < request.count; i++) {

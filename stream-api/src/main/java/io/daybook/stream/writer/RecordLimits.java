@@ -4,7 +4,6 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.TxidMode;
-import io.daybook.stream.record.EncodedBody;
 import io.daybook.stream.record.EncodedRecords;
 import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
@@ -75,15 +74,14 @@ final class RecordLimits {
 
     /** Validates the txids and event times of pre-encoded records, and returns an upper bound on their size. */
     private long size(EncodedRecords records) {
-        EncodedBody body = records.body();
-        checkTxid(body.hasTxids());
+        checkTxid(records.hasTxids());
         checkKey(records.allKeyed());
         if (!eventTimes && records.needsEventTimes()) {
             throw RecordFormat.noEventTimes(env.name());
         }
         // The txids may be encoded again, with up to ten bytes each.
-        long txids = body.hasTxids() ? 10L * body.count() : 0;
-        return Math.max(body.plainLength() + txids, body.bytes().length);
+        long txids = records.hasTxids() ? 10L * records.size() : 0;
+        return Math.max(records.plainLength() + txids, records.storedLength());
     }
 
     /** Validates a single-record append, and returns an upper bound on the bytes that it adds to a batch. */

@@ -119,7 +119,7 @@ final class OrderedAppends implements Appends {
                 return false;
             }
             return records instanceof EncodedRecords encoded
-                    ? encoded.body().hasTxids()
+                    ? encoded.hasTxids()
                     : !records.isEmpty() && records.get(0).txid() != LogRecord.NO_TXID;
         }
 

@@ -154,6 +154,51 @@ final class BatchConversion {
             throw new InvalidRecordException(
                     "the batch declares %d records, which does not match its offsets".formatted(count));
         }
+        EncodedRecords kept = measureToKeep(count, sent);
+        if (kept != null) {
+            addPart(kept);
+        } else {
+            encodeParts(count, sent);
+        }
+        if (!keyless.isEmpty()) {
+            throw new MissingKeysException(keyless);
+        }
+        return freeBytes < 0
+                ? new Measured(plainBytes)
+                : new Converted(new RecordParts(parts, standing), options(batch));
+    }
+
+    /**
+     * Validates the records of a batch that is likely to keep its compression, without encoding them. Returns null, and
+     * leaves the input unread, if they must be encoded.
+     */
+    private @Nullable EncodedRecords measureToKeep(int count, ByteBuffer sent) {
+        // A complete input can be read twice. Snappy data must be compared with its encoded records.
+        if (!source.isComplete()
+                || batch.compressionType() == CompressionType.SNAPPY
+                || !rules.keepsTimestamps()
+                || !mayKeep(input.remaining(), sent)) {
+            return null;
+        }
+        int start = input.position();
+        RecordEncoder measured = RecordEncoder.measuring();
+        for (int index = 0; index < count; index++) {
+            try {
+                copyRecord(index, loadRecord(), measured);
+            } catch (BufferUnderflowException | IllegalArgumentException cause) {
+                throw malformed(index, cause);
+            }
+        }
+        checkEnd(count);
+        if (mayKeep(measured.size(), sent) && measured.size() + RECORD_GROWTH_BYTES_MAX <= rules.partBytesMax()) {
+            return measured.finishAs(kafkaBody(sent, count));
+        }
+        input.position(start);
+        keyless.clear();
+        return null;
+    }
+
+    private void encodeParts(int count, ByteBuffer sent) {
         int partBytesMax = rules.partBytesMax();
         // An absolute event time takes a few more bytes than Kafka's deltas.
         long expected = input.remaining() + Math.min(4L * count, input.remaining());
@@ -166,53 +211,65 @@ final class BatchConversion {
                     encoder = ConversionBuffers.current().newEncoder(partBytesMax);
                 }
                 copyRecord(index, length, encoder);
-            } catch (BufferUnderflowException | IllegalArgumentException malformed) {
-                throw new InvalidRecordException(
-                        "record %d of the batch is missing or malformed".formatted(index), malformed);
+            } catch (BufferUnderflowException | IllegalArgumentException cause) {
+                throw malformed(index, cause);
             }
         }
-        if (source.fill(1).hasRemaining()) {
-            throw new InvalidRecordException("the batch has data after its %d declared records".formatted(count));
-        }
+        checkEnd(count);
         // The writer compresses a single part itself, after it has merged small batches.
         addPart(
                 plainBytes == 0
                         ? keepCompression(encoder.finish(Codec.NONE), sent)
                         : encoder.finish(rules.config().codec()));
-        if (!keyless.isEmpty()) {
-            throw new MissingKeysException(keyless);
-        }
-        return freeBytes < 0
-                ? new Measured(plainBytes)
-                : new Converted(new RecordParts(parts, standing), options(batch));
     }
 
-    /** Attaches the producer's compressed bytes as the form to store, if they are equivalent and save 10% or more. */
+    private static InvalidRecordException malformed(int index, RuntimeException cause) {
+        return new InvalidRecordException("record %d of the batch is missing or malformed".formatted(index), cause);
+    }
+
+    private void checkEnd(int count) {
+        if (source.fill(1).hasRemaining()) {
+            throw new InvalidRecordException("the batch has data after its %d declared records".formatted(count));
+        }
+    }
+
+    /** Replaces the records by the producer's compressed bytes, if those may be kept. */
     private EncodedRecords keepCompression(EncodedRecords records, ByteBuffer sent) {
-        CompressionType codec = batch.compressionType();
-        int plainLength = records.body().plainLength();
-        if (!rules.keepsCodec(codec)
-                || !allHaveEventTimes
-                || plainLength < KEPT_PLAIN_BYTES_MIN
-                || sent.remaining() > plainLength - plainLength / 10
-                || source.totalBytes() > RecordFormat.BODY_BYTES_MAX) {
+        if (!mayKeep(records.plainLength(), sent)) {
             return records;
         }
-        KafkaBody body = KafkaBody.of(
+        KafkaBody body = kafkaBody(sent, records.size());
+        // Only Snappy needs this check: the other codecs were decoded with the decoders that consumers use.
+        return batch.compressionType() != CompressionType.SNAPPY || body.expandsTo(records.body())
+                ? records.storedAs(body)
+                : records;
+    }
+
+    /** Returns whether the producer's compressed bytes are equivalent to the records so far, and save 10% or more. */
+    private boolean mayKeep(int plainLength, ByteBuffer sent) {
+        return rules.keepsCodec(batch.compressionType())
+                && allHaveEventTimes
+                && plainLength >= KEPT_PLAIN_BYTES_MIN
+                && sent.remaining() <= plainLength - plainLength / 10
+                && source.totalBytes() <= RecordFormat.BODY_BYTES_MAX;
+    }
+
+    private KafkaBody kafkaBody(ByteBuffer sent, int count) {
+        int codec = batch.compressionType().id;
+        return KafkaBody.of(
                 sent,
                 (int) source.totalBytes(),
-                copy -> BatchHeaders.write(copy, 0, records.size(), codec.id, batch.baseTimestamp(), eventTimeMax));
-        // Only Snappy needs this check: the other codecs were decoded with the decoders that consumers use.
-        return codec != CompressionType.SNAPPY || body.expandsTo(records.body()) ? records.storedAs(body) : records;
+                copy -> BatchHeaders.write(copy, 0, count, codec, batch.baseTimestamp(), eventTimeMax));
     }
 
     private void addPart(EncodedRecords part) {
         // The writer checks this too, but its refusal would also fail the batches that are pipelined behind this one.
-        if (part.body().plainLength() > rules.partBytesMax()) {
-            throw rules.recordTooLarge(part.body().plainLength());
+        if (part.plainLength() > rules.partBytesMax()) {
+            throw rules.recordTooLarge(part.plainLength());
         }
-        plainBytes += part.body().plainLength();
-        freeBytes -= part.body().bytes().length;
+        plainBytes += part.plainLength();
+        // A Kafka body is expanded if another proxy owns the stream.
+        freeBytes -= part.hasKafkaBody() ? part.plainLength() : part.storedLength();
         if (freeBytes >= 0) {
             parts.add(part);
         }

@@ -98,6 +98,11 @@ final class BatchDecompression implements AutoCloseable {
         return window;
     }
 
+    /** Returns whether all records have been decompressed, so that {@link #fill} no longer changes its buffer. */
+    boolean isComplete() {
+        return ended;
+    }
+
     /** Returns the size of all records that have been decompressed. */
     long totalBytes() {
         return totalBytes;

@@ -138,20 +138,39 @@ class BatchConversionTest {
                 .isFalse();
     }
 
+    @ParameterizedTest
+    @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+    void keepsCompressedRecordsThatAreDecompressedInPieces(CompressionType type) {
+        SimpleRecord[] records = new SimpleRecord[ConversionBuffers.WINDOW_BYTES / 1_000];
+        Arrays.fill(records, new SimpleRecord(7, null, new byte[1_100]));
+
+        assertThat(isKept(batch(type, records), StreamConfig.DEFAULT.withEventTimes(true)))
+                .isTrue();
+    }
+
     /** Returns whether a batch is accepted and stored unchanged, and then verifies all its decoders. */
     private static boolean isKept(MemoryRecords sent) {
+        return isKept(sent, CONFIG);
+    }
+
+    private static boolean isKept(MemoryRecords sent, StreamConfig config) {
         List<EncodedRecords> parts;
         try {
-            parts = convert(sent, new BatchRules(CONFIG, 32 << 10, false, true, "producer"))
+            parts = convert(sent, new BatchRules(config, 32 << 10, false, true, "producer"))
                     .records()
                     .parts();
         } catch (ApiException | StreamException.TooLarge refused) {
             return false;
         }
+        List<LogRecord> expected = convert(sent).records();
+        assertThat(parts.stream().flatMap(List::stream)).containsExactlyElementsOf(expected);
         if (parts.stream().noneMatch(EncodedRecords::hasKafkaBody)) {
             return false;
         }
-        List<LogRecord> expected = convert(sent).records();
+        // A proxy forwards the ordinary form, and a writer stores the rest of a partly stored retry in it.
+        assertThat(EncodedRecords.checked(parts.get(0).body(), Integer.MAX_VALUE))
+                .containsExactlyElementsOf(expected);
+        assertThat(parts.get(0).from(expected.size() - 1)).containsExactly(expected.getLast());
         try (var batch =
                 parts.get(0).batch(0, null, new BatchStamp(1, 1, 1, 0, false, 1, 0, 0, 0), ByteBufAllocator.DEFAULT)) {
             assertThat(decode(batch.stored())).isEqualTo(expected);
