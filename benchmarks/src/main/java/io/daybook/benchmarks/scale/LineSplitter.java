@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 /** Splits the chunks of a response into lines, so that no response has to be kept in memory. Not thread-safe. */
 final class LineSplitter {
     private final Consumer<String> lines;
-    private String partial = "";
+    private StringBuilder partial = new StringBuilder();
 
     LineSplitter(Consumer<String> lines) {
         this.lines = lines;
@@ -18,18 +18,19 @@ final class LineSplitter {
         String text = chunk.toString(StandardCharsets.ISO_8859_1);
         int from = 0;
         for (int end = text.indexOf('\n'); end >= 0; end = text.indexOf('\n', from)) {
-            String line = partial + text.substring(from, end);
-            partial = "";
+            String line = partial.append(text.substring(from, end)).toString();
+            // A new builder frees the memory of a long line.
+            partial = new StringBuilder();
             from = end + 1;
             lines.accept(line);
         }
-        partial += text.substring(from);
+        partial.append(text.substring(from));
     }
 
     /** Passes on the last line if it has no line feed. */
     void finish() {
         if (!partial.isEmpty()) {
-            lines.accept(partial);
+            lines.accept(partial.toString());
         }
     }
 }
