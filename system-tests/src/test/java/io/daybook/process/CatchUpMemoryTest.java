@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Replays a backlog at full speed with Kafka, gRPC and direct readers, for {@code -Ddaybook.minutes} (default 1). Checks
- * every record, and that the bookies and a proxy with a small heap stay within their memory.
+ * every record, the resident size of the bookies, and that a small heap and direct memory suffice for a proxy.
  */
 @Tag("benchmark")
 @Timeout(value = 1, unit = TimeUnit.HOURS)
@@ -160,7 +160,9 @@ final class CatchUpMemoryTest {
                     .toList());
             long[] next = new long[PARTITIONS];
             for (int count = 0; count < PARTITIONS * RECORDS; ) {
-                for (var record : consumer.poll(Duration.ofSeconds(1))) {
+                var records = consumer.poll(Duration.ofMinutes(1));
+                assertThat(records).as("the records after the first %d", count).isNotEmpty();
+                for (var record : records) {
                     verify(next[record.partition()]++, record.offset(), record.value());
                     count++;
                 }

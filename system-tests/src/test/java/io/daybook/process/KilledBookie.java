@@ -37,8 +37,10 @@ final class KilledBookie implements AutoCloseable {
     private static final int FLUSH_EVENTS_MAX = 9;
     // The number of kills that a ledger goes through before it is checked for the second time and deleted.
     private static final int KILLS_PER_LEDGER = 3;
-    // One in this many deletions happens under load. The bookie takes up to 10 s to notice it.
-    private static final int DELETIONS_PER_REUSE = 8;
+    // One in this many kills follows a deletion under load. The bookie takes up to 10 s to notice it.
+    private static final int KILLS_PER_REUSE = 8;
+    // Enough for several bulk files.
+    private static final int REUSED_BYTES = 32 << 20;
 
     /** What the files show about the moment of a kill. */
     enum Moment {
@@ -61,7 +63,7 @@ final class KilledBookie implements AutoCloseable {
     private final ArrayDeque<List<SingleCopyLoad>> kept = new ArrayDeque<>();
     private DaybookProcess bookie;
     private AdminPort admin;
-    private int deletions;
+    private int kills;
 
     /** Creates a cluster whose bookie is not running yet, and will have its directories under {@code home}. */
     KilledBookie(Path home) {
@@ -77,22 +79,10 @@ final class KilledBookie implements AutoCloseable {
         loads.forEach(load -> load.verify(client));
         kept.add(loads);
         if (kept.size() == KILLS_PER_LEDGER) {
-            if (deletions++ % DELETIONS_PER_REUSE == 0) {
-                verifyForReuse(kept.element());
-            } else {
-                verifyAndDelete(kept.remove());
-            }
+            verifyAndDelete(kept.remove());
         }
         assertNoDamageReported();
         return moment;
-    }
-
-    /** Checks ledgers and restarts the bookie, because a process never reuses a file that it has sent to a reader. */
-    private void verifyForReuse(List<SingleCopyLoad> loads) throws Exception {
-        loads.forEach(load -> load.verify(client));
-        assertNoDamageReported();
-        bookie.kill();
-        startBookie();
     }
 
     /** Checks and deletes the remaining ledgers, and waits until the bookie has deleted all adopted files. */
@@ -106,6 +96,8 @@ final class KilledBookie implements AutoCloseable {
 
     /** Starts load on new ledgers, and kills the bookie some time after it has adopted a file. */
     private List<SingleCopyLoad> killUnderLoad(Random random) throws Exception {
+        SingleCopyLoad obsolete = kills++ % KILLS_PER_REUSE == 0 ? fillFiles() : null;
+        double adoptedBefore = adoptedBytes();
         List<SingleCopyLoad> loads = new ArrayList<>();
         for (int i = random.nextInt(2); i < 2; i++) {
             loads.add(SingleCopyLoad.bulk(client, ENTRY_BYTES[random.nextInt(ENTRY_BYTES.length)]));
@@ -113,10 +105,10 @@ final class KilledBookie implements AutoCloseable {
         loads.add(SingleCopyLoad.trickle(client));
         Awaiting.until("the bookie adopts a bulk file", () -> {
             loads.get(0).awaitMore(1 << 20);
-            return admin.metric("daybook_entrylog_adopted_bytes_total(?:\\{.*})?") > 0;
+            return adoptedBytes() > adoptedBefore;
         });
-        if (kept.size() == KILLS_PER_LEDGER) {
-            deleteAndAwaitReuse(loads.get(0));
+        if (obsolete != null) {
+            deleteAndAwaitReuse(obsolete, loads.get(0));
         }
         loads.get(0).awaitMore(random.nextInt(BYTES_BEFORE_KILL_MAX) / (loads.size() - 1));
         loads.forEach(SingleCopyLoad::assertRunning);
@@ -129,13 +121,28 @@ final class KilledBookie implements AutoCloseable {
         return loads;
     }
 
-    /** Deletes the oldest ledgers, and waits until one of their files has been taken for reuse. */
-    private void deleteAndAwaitReuse(SingleCopyLoad load) throws Exception {
+    private double adoptedBytes() throws Exception {
+        return admin.metric("daybook_entrylog_adopted_bytes_total(?:\\{.*})?");
+    }
+
+    /** Writes a ledger that is never read, because a bookie reuses only files that it has written and not sent. */
+    private SingleCopyLoad fillFiles() {
+        SingleCopyLoad load = SingleCopyLoad.bulk(client, 10 << 10);
+        Awaiting.until("the bookie adopts several bulk files", () -> {
+            load.awaitMore(1 << 20);
+            return adoptedBytes() > REUSED_BYTES;
+        });
+        load.finish();
+        return load;
+    }
+
+    /** Deletes a ledger, and waits until one of its files has been taken for reuse. */
+    private void deleteAndAwaitReuse(SingleCopyLoad obsolete, SingleCopyLoad load) throws Exception {
         Path entries = config.layout().entries();
         try (WatchService watcher = entries.getFileSystem().newWatchService()) {
             WatchKey key = entries.register(watcher, StandardWatchEventKinds.ENTRY_DELETE);
-            kept.remove().forEach(this::delete);
-            Awaiting.until("the bookie reuses a file of the deleted ledgers", () -> {
+            delete(obsolete);
+            Awaiting.until("the bookie reuses a file of the deleted ledger", () -> {
                 load.awaitMore(1 << 20);
                 return key.pollEvents().stream()
                         .anyMatch(event -> String.valueOf(event.context()).startsWith("spare-"));

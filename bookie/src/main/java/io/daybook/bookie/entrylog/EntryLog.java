@@ -309,9 +309,9 @@ public final class EntryLog {
             for (long number : numbers) {
                 Path path = path(number);
                 paths.remove(number);
-                boolean sent = lent.remove(number);
-                deleted = deleted.thenCompose(before -> sent ? loop.completed(false) : isReusable(number, path))
-                        .thenCompose(reusable -> reusable
+                // A socket of an earlier process can still hold pages of any older file.
+                boolean reusable = !lent.remove(number) && number >= firstNumberSinceStartup;
+                deleted = deleted.thenCompose(before -> reusable
                                 ? spares.recycleOrDelete(path, number, sizes.getOrDefault(number, 0L))
                                 : disk.delete(path, loop))
                         .exceptionally(deleteFailure -> {
@@ -326,22 +326,6 @@ public final class EntryLog {
             }
             return deleted;
         });
-    }
-
-    /**
-     * Returns whether a file that this process has not sent may be overwritten. A socket of an earlier process can still
-     * hold its pages. A direct write replaces cached pages, but a buffered one would change them.
-     */
-    private Promise<Boolean> isReusable(long number, Path path) {
-        if (number >= firstNumberSinceStartup) {
-            return loop.completed(true);
-        }
-        return DurableFiles.with(
-                        disk.open(path, Disk.Access.READ_DIRECT, loop), file -> loop.completed(file.alignment() > 1))
-                .exceptionally(failure -> {
-                    log.debug("cannot keep {} for reuse", path, failure);
-                    return false;
-                });
     }
 
     /**

@@ -205,12 +205,12 @@ final class CatchUpReadTest {
         // The only running bookie has the damaged copy, so the reader is certain to be sent it.
         assertThatThrownBy(() -> readAll(ledger, ENTRIES)).hasCauseInstanceOf(LedgerException.ReadFailed.class);
         assertThat(sum(client.metrics(), "daybook.client.read.damaged")).isPositive();
+        await().atMost(Duration.ofMinutes(2))
+                .until(() -> sum(cluster.bookie(0).metrics(), "daybook.repair.suspect.ledgers") > 0);
         cluster.restart(1);
         cluster.restart(2);
         readAll(ledger, ENTRIES);
 
-        await().atMost(Duration.ofMinutes(2))
-                .until(() -> sum(cluster.bookie(0).metrics(), "daybook.repair.suspect.ledgers") > 0);
         await().atMost(Duration.ofMinutes(2))
                 .until(() -> sum(cluster.bookie(0).metrics(), "daybook.repair.suspect.ledgers") == 0);
         cluster.stop(1);

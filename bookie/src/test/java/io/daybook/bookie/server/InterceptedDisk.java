@@ -39,8 +39,6 @@ final class InterceptedDisk implements Disk {
 
     Fault fault = Fault.NONE;
     int injectedFaults;
-    // Whether the file system supports direct reads.
-    boolean directReads = true;
     // The start and the end of an operation count as one step each.
     int steps;
     // Includes the zeros with which files are filled.
@@ -84,8 +82,7 @@ final class InterceptedDisk implements Disk {
 
     @Override
     public Promise<DiskFile> open(Path file, Access access, Loop owner) {
-        Access supported = access == Access.READ_DIRECT && !directReads ? Access.READ : access;
-        return real.open(file, supported, owner).thenApply(opened -> new InterceptedFile(opened, owner));
+        return real.open(file, access, owner).thenApply(opened -> new InterceptedFile(opened, owner));
     }
 
     @Override

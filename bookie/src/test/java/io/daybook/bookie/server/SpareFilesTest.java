@@ -14,8 +14,6 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the reuse of obsolete entry logs as bulk files. {@link BulkCrashTest} covers power failures. */
 final class SpareFilesTest {
@@ -97,17 +95,17 @@ final class SpareFilesTest {
                 .hasSizeLessThan(2);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void reusesFilesOfAnEarlierProcessOnlyWithDirectIo(boolean direct) {
+    @Test
+    void neverOverwritesFileThatAnEarlierProcessMayHaveLent() {
         bookie.crash();
-        bookie.disk.directReads = direct;
         bookie.start().enterBulkMode(2);
         write(2);
 
         bookie.collect(1);
+        assertThat(bookie.spareFiles()).isEmpty();
 
-        assertThat(bookie.spareFiles().isEmpty()).isNotEqualTo(direct);
+        bookie.collect(2);
+        assertThat(bookie.spareFiles()).isNotEmpty();
     }
 
     @Test

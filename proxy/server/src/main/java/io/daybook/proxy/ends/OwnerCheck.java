@@ -76,7 +76,7 @@ final class OwnerCheck implements AutoCloseable {
         return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
     }
 
-    /** Returns whether the last check has succeeded, and started at most {@link #RECENT} ago. */
+    /** Returns whether no check is failing, and no writer that started more than {@link #RECENT} ago was missed. */
     boolean isRecentlyConfirmed() {
         return !failing && loop.clock().nanos() - confirmedNanos <= RECENT.toNanos();
     }

@@ -3,7 +3,6 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.ends.End;
-import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.ends.Watermark;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
@@ -406,7 +405,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         check.onFetch(0);
     }
 
-    /** Returns whether {@link #tail} includes all records that were acknowledged before the current fetch. */
+    /** Returns whether {@link #tail} includes all records acknowledged before the current fetch, by any known owner. */
     boolean isConfirmed() {
         return existingEnd >= 0;
     }
@@ -477,7 +476,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets and the error for a fetch, given the result of its {@link EndOffsets#confirmOwners}. */
+    /** Updates the offsets and the error for a fetch, given the result of its {@link OwnerConfirmation}. */
     void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.

@@ -543,8 +543,7 @@ final class PendingFetch {
             }
         }
         Map<FetchTarget, PartitionData> all = new LinkedHashMap<>();
-        boolean empty = ranked.stream().allMatch(slot -> slot.records.sizeInBytes() == 0);
-        slots.forEach((target, slot) -> all.put(target, result(slot, empty)));
+        slots.forEach((target, slot) -> all.put(target, result(slot, takenBytes == 0)));
         stop();
         readers.onFinished();
         results.complete(all);

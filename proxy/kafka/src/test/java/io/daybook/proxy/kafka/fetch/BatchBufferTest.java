@@ -96,6 +96,18 @@ class BatchBufferTest {
     }
 
     @Test
+    void takesNoBatchThatWasAddedAfterTheGivenEnd() {
+        BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
+        buffer.add(List.of(batch(0, List.of(record(), record()), Codec.NONE)), false);
+        long earlierEnd = buffer.end();
+        buffer.add(List.of(batch(2, List.of(record()), Codec.NONE)), false);
+
+        assertThat(decode(buffer.take(earlierEnd, 1 << 24, true, true), 0)).hasSize(2);
+        assertThat(buffer.take(earlierEnd, 1 << 24, true, true).sizeInBytes()).isZero();
+        assertThat(decode(buffer.take(buffer.end(), 1 << 24, true, true), 2)).hasSize(1);
+    }
+
+    @Test
     void convertsALentBatchInPlaceEvenIfItIsRevokedMeanwhile() {
         List<LogRecord> written = IntStream.range(0, 40).mapToObj(i -> record()).toList();
         byte[] bytes = batch(0, written, Codec.NONE).bytes();

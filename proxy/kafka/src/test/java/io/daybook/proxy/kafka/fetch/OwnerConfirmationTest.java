@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.SilentRelay;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
@@ -12,7 +14,6 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamWriter;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.junit.jupiter.api.AfterEach;
@@ -30,7 +31,13 @@ class OwnerConfirmationTest {
 
     private final EmbeddedBookies cluster = EmbeddedBookies.start(3);
     private final KafkaProxies proxies = new KafkaProxies();
-    private final WireClient consumer = new WireClient(proxies.start(KafkaProxies.CONFIG, cluster.uri()));
+    private final SilentRelay relay = SilentRelay.to(cluster.uri().servers().getFirst());
+    private final WireClient consumer = new WireClient(proxies.start(
+            KafkaProxies.CONFIG,
+            new MetadataUri(
+                    List.of(relay.address()),
+                    cluster.uri().tree(),
+                    cluster.uri().root())));
     private final Namespace direct =
             Namespaces.connect(cluster.uri().toString(), proxies.namespace()).join();
 
@@ -50,9 +57,13 @@ class OwnerConfirmationTest {
     @AfterEach
     void close() throws IOException {
         try (cluster;
+                relay;
                 proxies;
                 direct;
-                consumer) {}
+                consumer) {
+            relay.dropResponses(false);
+            relay.disconnect();
+        }
     }
 
     /** Returns how many checks a bookie has answered. */
@@ -74,21 +85,35 @@ class OwnerConfirmationTest {
     }
 
     @Test
-    void fetchesThatStayBehindShareChecksButTheLastOneHasItsOwn() throws IOException {
+    void fetchesThatStayBehindShareChecks() throws IOException {
         long start = checks();
-        int behind = RECORDS / 2;
-        for (int offset = 0; offset < behind; offset++) {
+        for (int offset = 0; offset < RECORDS / 2; offset++) {
             fetchOne(offset, List.of("backlog"));
         }
-        long beforeLast = checks();
-        assertThat(beforeLast - start).isLessThan(behind);
 
-        PartitionData rest = consumer.fetch("backlog", behind);
+        assertThat(checks() - start).isLessThan(RECORDS / 2);
+    }
 
-        assertThat(WireClient.offsets(rest))
-                .isEqualTo(LongStream.range(behind, RECORDS).boxed().toList());
-        assertThat(rest.highWatermark()).isEqualTo(RECORDS);
-        Awaiting.until("the last fetch has been checked", () -> checks() > beforeLast);
+    @Test
+    void consumerThatCatchesUpDoesNotStopBeforeTheRecordsOfAnUnnoticedWriter() throws IOException {
+        for (int offset = 0; offset < RECORDS / 2; offset++) {
+            fetchOne(offset, List.of("backlog"));
+        }
+        relay.dropResponses(true);
+        // Fetching the idle topic forces a check, so that the next fetch finds a recent one.
+        consumer.fetch("idle", 0);
+        StreamWriter writer = direct.openWriter("backlog").join();
+        writer.append(LogRecord.of("new")).join();
+
+        PartitionData last = consumer.fetch("backlog", RECORDS / 2);
+        for (long next = RECORDS / 2 + WireClient.offsets(last).size();
+                next < RECORDS;
+                next += WireClient.offsets(last).size()) {
+            last = consumer.fetch("backlog", next);
+        }
+
+        assertThat(last.highWatermark()).isIn(-1L, RECORDS + 1L);
+        writer.close().join();
     }
 
     @Test
