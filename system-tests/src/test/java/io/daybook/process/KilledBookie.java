@@ -126,11 +126,12 @@ final class KilledBookie implements AutoCloseable {
     }
 
     /** Writes a ledger that is never read, because a bookie reuses only files that it has written and not sent. */
-    private SingleCopyLoad fillFiles() {
+    private SingleCopyLoad fillFiles() throws Exception {
+        double adoptedAtStart = adoptedBytes();
         SingleCopyLoad load = SingleCopyLoad.bulk(client, 10 << 10);
         Awaiting.until("the bookie adopts several bulk files", () -> {
             load.awaitMore(1 << 20);
-            return adoptedBytes() > REUSED_BYTES;
+            return adoptedBytes() - adoptedAtStart > REUSED_BYTES;
         });
         load.finish();
         return load;
