@@ -37,10 +37,10 @@ final class KilledBookie implements AutoCloseable {
     private static final int FLUSH_EVENTS_MAX = 9;
     // The number of kills that a ledger goes through before it is checked for the second time and deleted.
     private static final int KILLS_PER_LEDGER = 3;
-    // One in this many kills follows a deletion under load. The bookie takes up to 10 s to notice it.
+    // One in this many kills follows the reuse of files. The bookie takes up to 10 s to notice their deletion.
     private static final int KILLS_PER_REUSE = 8;
     // Enough for several bulk files.
-    private static final int REUSED_BYTES = 32 << 20;
+    private static final int SPARE_BYTES = 24 << 20;
 
     /** What the files show about the moment of a kill. */
     enum Moment {
@@ -96,20 +96,20 @@ final class KilledBookie implements AutoCloseable {
 
     /** Starts load on new ledgers, and kills the bookie some time after it has adopted a file. */
     private List<SingleCopyLoad> killUnderLoad(Random random) throws Exception {
-        SingleCopyLoad obsolete = kills++ % KILLS_PER_REUSE == 0 ? fillFiles() : null;
+        if (kills++ % KILLS_PER_REUSE == 0) {
+            makeSpares();
+        }
+        double spareBefore = spareBytes();
         double adoptedBefore = adoptedBytes();
         List<SingleCopyLoad> loads = new ArrayList<>();
         for (int i = random.nextInt(2); i < 2; i++) {
             loads.add(SingleCopyLoad.bulk(client, ENTRY_BYTES[random.nextInt(ENTRY_BYTES.length)]));
         }
         loads.add(SingleCopyLoad.trickle(client));
-        Awaiting.until("the bookie adopts a bulk file", () -> {
+        Awaiting.until("the bookie adopts a bulk file, and takes a spare if it has one", () -> {
             loads.get(0).awaitMore(1 << 20);
-            return adoptedBytes() > adoptedBefore;
+            return adoptedBytes() > adoptedBefore && (spareBefore == 0 || spareBytes() < spareBefore);
         });
-        if (obsolete != null) {
-            deleteAndAwaitReuse(obsolete, loads.get(0));
-        }
         loads.get(0).awaitMore(random.nextInt(BYTES_BEFORE_KILL_MAX) / (loads.size() - 1));
         loads.forEach(SingleCopyLoad::assertRunning);
         if (random.nextInt(3) == 0) {
@@ -125,30 +125,24 @@ final class KilledBookie implements AutoCloseable {
         return admin.metric("daybook_entrylog_adopted_bytes_total(?:\\{.*})?");
     }
 
-    /** Writes a ledger that is never read, because a bookie reuses only files that it has written and not sent. */
-    private SingleCopyLoad fillFiles() throws Exception {
-        double adoptedAtStart = adoptedBytes();
+    private double spareBytes() throws Exception {
+        return admin.metric("daybook_entrylog_spare_bytes(?:\\{.*})?");
+    }
+
+    /**
+     * Writes and deletes a ledger without reading it, because a bookie reuses only files that it has written and not
+     * sent. No other load runs, because a saturated bookie searches for deleted ledgers only once a minute.
+     */
+    private void makeSpares() throws Exception {
+        double adoptedBefore = adoptedBytes();
         SingleCopyLoad load = SingleCopyLoad.bulk(client, 10 << 10);
         Awaiting.until("the bookie adopts several bulk files", () -> {
             load.awaitMore(1 << 20);
-            return adoptedBytes() - adoptedAtStart > REUSED_BYTES;
+            return adoptedBytes() - adoptedBefore > 2 * SPARE_BYTES;
         });
         load.finish();
-        return load;
-    }
-
-    /** Deletes a ledger, and waits until one of its files has been taken for reuse. */
-    private void deleteAndAwaitReuse(SingleCopyLoad obsolete, SingleCopyLoad load) throws Exception {
-        Path entries = config.layout().entries();
-        try (WatchService watcher = entries.getFileSystem().newWatchService()) {
-            WatchKey key = entries.register(watcher, StandardWatchEventKinds.ENTRY_DELETE);
-            delete(obsolete);
-            Awaiting.until("the bookie reuses a file of the deleted ledger", () -> {
-                load.awaitMore(1 << 20);
-                return key.pollEvents().stream()
-                        .anyMatch(event -> String.valueOf(event.context()).startsWith("spare-"));
-            });
-        }
+        delete(load);
+        Awaiting.until("the bookie keeps the files of the deleted ledger", () -> spareBytes() > SPARE_BYTES);
     }
 
     /** Kills the bookie right after it has created or changed files in the directory of the entry logs so many times. */
