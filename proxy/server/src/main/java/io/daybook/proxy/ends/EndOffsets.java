@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * because the bookies learn of an acknowledgement late, or never if the writer crashes.
  *
  * <p>A single request uses {@link #latest}. A consumer that needs the end with every fetch uses a {@link Watermark},
- * which caches the stream's description (its {@link StreamInfo}). Each fetch that may reach an end calls
- * {@link #confirmOwners} to check that no cached description has missed a new writer.
+ * which caches the stream's description (its {@link StreamInfo}). Each fetch calls {@link #confirmOwners} to check that
+ * no cached description has missed a new writer.
  *
  * <p>Thread safety: thread-safe.
  */
@@ -128,11 +128,6 @@ public final class EndOffsets implements AutoCloseable {
     /** Runs an {@link OwnerCheck} for one fetch. Pass the result to {@link Watermark#query}. Never fails. */
     public CompletableFuture<Boolean> confirmOwners() {
         return sources.ownerCheck().check();
-    }
-
-    /** Returns whether {@link #confirmOwners} has just succeeded, which suffices for a fetch that stays behind. */
-    public boolean areOwnersRecentlyConfirmed() {
-        return sources.ownerCheck().isRecentlyConfirmed();
     }
 
     public DeferredCheck deferredCheck() {

@@ -30,7 +30,6 @@ final class OwnerCheck implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OwnerCheck.class);
     private static final Duration SURVEY_TIMEOUT = Duration.ofMillis(100);
     static final Duration TIMEOUT = Duration.ofMillis(250);
-    private static final Duration RECENT = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     private final MetadataCache metadata;
@@ -74,11 +73,6 @@ final class OwnerCheck implements AutoCloseable {
     /** Completes with whether {@link #confirm} succeeds in time, or immediately with false if {@link #isFailing}. */
     CompletableFuture<Boolean> check() {
         return failing ? CompletableFuture.completedFuture(false) : Async.on(loop, this::attempt);
-    }
-
-    /** Returns whether no check is failing, and no writer that started more than {@link #RECENT} ago was missed. */
-    boolean isRecentlyConfirmed() {
-        return !failing && loop.clock().nanos() - confirmedNanos <= RECENT.toNanos();
     }
 
     DeferredCheck deferred() {

@@ -141,7 +141,7 @@ public final class Watermark {
     /**
      * Returns the end if it is known without a request, and otherwise null.
      *
-     * @param ownersConfirmed the result of the {@link EndOffsets#confirmOwners} on which the fetch relies
+     * @param ownersConfirmed the result of {@link EndOffsets#confirmOwners} for this fetch
      */
     public @Nullable End peek(boolean ownersConfirmed) {
         return knowsOwner(ownersConfirmed) ? knownEnd() : null;

@@ -34,8 +34,7 @@ public final class BatchBufferAccess {
             long bytes = 0;
             while (!buffer.isEmpty()) {
                 FetchResponseData response = new FetchResponseData();
-                PartitionData partition =
-                        new PartitionData().setRecords(buffer.take(buffer.end(), 1 << 20, true, true));
+                PartitionData partition = new PartitionData().setRecords(buffer.take(1 << 20, true, true));
                 response.responses()
                         .add(new FetchableTopicResponse().setTopic("t").setPartitions(List.of(partition)));
                 ResponseFrame frame =

@@ -169,16 +169,15 @@ final class BatchBuffer {
      * Removes and converts the next records. If a batch cannot be decoded, the records before it are returned, and the
      * next call throws Corrupt or Unsupported.
      *
-     * @param earlierEnd a result of {@link #end}; batches that were added since then are not returned
      * @param atLeastOne whether to return a record, or an unchanged batch, even if it exceeds {@code bytesMax}
      * @param maySplit whether to return a part of a batch if the result would otherwise be at most half full. The
      *     batch is then decompressed again for each part.
      */
-    ResponseRecords take(long earlierEnd, int bytesMax, boolean atLeastOne, boolean maySplit) {
+    ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         List<ResponseRecords.Batch> taken = new ArrayList<>();
         List<StoredBatch> sent = new ArrayList<>();
         int size = 0;
-        while (!entries.isEmpty() && entries.getFirst().from() < earlierEnd && size < TAKE_BYTES) {
+        while (!entries.isEmpty() && size < TAKE_BYTES) {
             Entry next = entries.getFirst();
             boolean fits = next.estimate() <= bytesMax - size;
             boolean splits = maySplit ? size <= bytesMax / 2 : atLeastOne && size == 0;

@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.fetch;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Clock;
 import io.daybook.proxy.ends.End;
+import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.ends.Watermark;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.memory.MemoryBudget;
@@ -394,18 +395,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         readAhead();
     }
 
-    /** Returns whether this reader is reading history, and has not yet buffered the last known record. */
-    boolean isCatchingUp() {
-        return source != null && isCatchingUp(source);
-    }
-
-    /** Discards the current fetch's confirmation of the tail, because it rests on an earlier check of the owners. */
-    void confirmAgain() {
-        existingEnd = -1;
-        check.onFetch(0);
-    }
-
-    /** Returns whether {@link #tail} includes all records acknowledged before the current fetch, by any known owner. */
+    /** Returns whether {@link #tail} includes all records that were acknowledged before the current fetch. */
     boolean isConfirmed() {
         return existingEnd >= 0;
     }
@@ -476,7 +466,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         usedNanos = clock.nanos();
     }
 
-    /** Updates the offsets and the error for a fetch, given the result of its {@link OwnerConfirmation}. */
+    /** Updates the offsets and the error for a fetch, given the result of its {@link EndOffsets#confirmOwners}. */
     void refresh(boolean ownersConfirmed) {
         refreshOffsets();
         // The buffer and the shared tail keep records that have been truncated since they were read.
@@ -498,9 +488,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
     }
 
     /** Takes records as {@link BatchBuffer#take} does. If they cannot be decoded, the reader fails instead. */
-    ResponseRecords take(long end, int bytesMax, boolean atLeastOne, boolean maySplit) {
+    ResponseRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         try {
-            ResponseRecords records = buffer.take(end, bytesMax, atLeastOne, maySplit);
+            ResponseRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
 
             servedInTurn |= records.sizeInBytes() > 0;
             readAhead();

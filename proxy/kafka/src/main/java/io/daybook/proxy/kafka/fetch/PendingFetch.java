@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.time.Clock;
+import io.daybook.proxy.ends.DeferredCheck;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.PreparedBatches;
 import io.daybook.proxy.kafka.api.ResponseRecords;
@@ -10,6 +11,7 @@ import io.daybook.proxy.service.Action;
 import io.daybook.proxy.transport.PageQueue;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -112,8 +114,6 @@ final class PendingFetch {
         private @Nullable Node readReplica;
         // The available bytes when the response became due. A partition without any is not served in a later turn.
         private long dueBytes;
-        // The end of the buffer at that time. Later records could reach an end that this fetch has not confirmed.
-        private long dueEnd;
         private ResponseRecords records = ResponseRecords.EMPTY;
 
         Slot(FetchTarget target, FetchTarget.Position wanted, long rank) {
@@ -159,7 +159,9 @@ final class PendingFetch {
     private final Map<FetchTarget, Slot> slots = new LinkedHashMap<>();
     private final List<Slot> ranked;
     private final CompletableFuture<Map<FetchTarget, PartitionData>> results = new CompletableFuture<>();
-    private final OwnerConfirmation owners;
+    private final CompletableFuture<Boolean> ownersConfirmed;
+    // Whether the check behind ownersConfirmed is delayed, to share it with other fetches while nothing can be sent.
+    private boolean ownerCheckDeferred;
     private @Nullable ScheduledFuture<?> timer;
     private long timerNanos;
 
@@ -192,11 +194,10 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.clock = components.clock();
-        boolean catchingUp = wanted.entrySet().stream()
-                .allMatch(each ->
-                        isCatchingUp(readers.find(each.getKey(), each.getValue().offset())));
-        this.owners = new OwnerConfirmation(
-                components.ends(), message, catchingUp, () -> executor.execute(() -> step(this::check)));
+        DeferredCheck deferred = components.ends().deferredCheck();
+        this.ownerCheckDeferred = deferred.shouldDefer(message.minBytes(), Duration.ofMillis(message.maxWaitMs()));
+        this.ownersConfirmed =
+                ownerCheckDeferred ? deferred.next() : components.ends().confirmOwners();
         this.pauseNanos = pauseNanos;
         this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
@@ -205,10 +206,6 @@ final class PendingFetch {
         wanted.forEach((target, position) -> slots.put(target, new Slot(target, position, order.rank(target))));
         this.ranked = new ArrayList<>(slots.values());
         ranked.sort(Comparator.comparingLong(slot -> slot.rank));
-    }
-
-    private static boolean isCatchingUp(@Nullable PartitionReader reader) {
-        return reader != null && reader.isCatchingUp();
     }
 
     private static long affordableBytes(Set<FetchTarget> targets, FetchComponents components) {
@@ -237,6 +234,9 @@ final class PendingFetch {
             Map<FetchTarget.TopicKey, CompletableFuture<Topic>> lookups = new HashMap<>();
             for (Slot slot : ranked) {
                 findReader(slot, lookups.computeIfAbsent(slot.target.topic(), this::lookUp));
+            }
+            if (!ownersConfirmed.isDone()) {
+                ownersConfirmed.whenComplete((confirmed, failure) -> executor.execute(() -> step(this::check)));
             }
             check();
         });
@@ -365,20 +365,17 @@ final class PendingFetch {
     }
 
     private void check() {
-        if (owners.isRecent() && !ranked.stream().allMatch(slot -> isCatchingUp(slot.reader))) {
-            ranked.stream().map(slot -> slot.reader).filter(Objects::nonNull).forEach(PartitionReader::confirmAgain);
-            owners.start();
-        }
-        if (!owners.isDone()) {
-            if (owners.isDeferred() && !ranked.stream().allMatch(Slot::isCaughtUp)) {
-                owners.start();
+        if (!ownersConfirmed.isDone()) {
+            if (ownerCheckDeferred && !ranked.stream().allMatch(Slot::isCaughtUp)) {
+                ownerCheckDeferred = false;
+                components.ends().deferredCheck().expedite();
             }
             return;
         }
         long bytes = 0;
         for (Slot slot : ranked) {
             if (slot.reader != null) {
-                slot.reader.refresh(owners.isConfirmed());
+                slot.reader.refresh(ownersConfirmed.join());
             }
             bytes += slot.availableBytes();
         }
@@ -477,7 +474,6 @@ final class PendingFetch {
         for (Slot slot : ranked) {
             if (slot.reader != null) {
                 slot.reader.onDue();
-                slot.dueEnd = slot.reader.buffer().end();
             }
             slot.dueBytes = slot.availableBytes();
         }
@@ -522,7 +518,7 @@ final class PendingFetch {
         }
         if (nextRank < ranked.size()) {
             ranked.subList(firstRank, nextRank + 1).forEach(slot -> slot.records = slot.records.prepare(prepared));
-            // The buffers no longer count these records, whose size was only estimated.
+            // The buffers no longer count these records, and may have received more than was reserved.
             memory.resize(Math.max(memory.bytes(), takenBytes));
             awaitTurn();
         } else {
@@ -557,8 +553,7 @@ final class PendingFetch {
         if (slot.dueBytes > 0) {
             int left = Math.min(slot.bytesMax, free) - size;
             boolean maySplit = slot.bytesMax <= free && size <= left;
-            ResponseRecords next =
-                    Objects.requireNonNull(slot.reader).take(slot.dueEnd, left, takenBytes == 0, maySplit);
+            ResponseRecords next = Objects.requireNonNull(slot.reader).take(left, takenBytes == 0, maySplit);
             slot.records = slot.records.append(next);
             takenBytes += next.sizeInBytes();
             if (next.sizeInBytes() >= BatchBuffer.TAKE_BYTES && next.sizeInBytes() < left) {

@@ -98,7 +98,7 @@ final class BatchDecompression implements AutoCloseable {
         return window;
     }
 
-    /** Returns whether all records have been decompressed, so that {@link #fill} no longer changes its buffer. */
+    /** Returns whether all records have been decompressed, so that {@link #fill} leaves its buffer as it is. */
     boolean isComplete() {
         return ended;
     }

@@ -96,18 +96,6 @@ class BatchBufferTest {
     }
 
     @Test
-    void takesNoBatchThatWasAddedAfterTheGivenEnd() {
-        BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
-        buffer.add(List.of(batch(0, List.of(record(), record()), Codec.NONE)), false);
-        long earlierEnd = buffer.end();
-        buffer.add(List.of(batch(2, List.of(record()), Codec.NONE)), false);
-
-        assertThat(decode(buffer.take(earlierEnd, 1 << 24, true, true), 0)).hasSize(2);
-        assertThat(buffer.take(earlierEnd, 1 << 24, true, true).sizeInBytes()).isZero();
-        assertThat(decode(buffer.take(buffer.end(), 1 << 24, true, true), 2)).hasSize(1);
-    }
-
-    @Test
     void convertsALentBatchInPlaceEvenIfItIsRevokedMeanwhile() {
         List<LogRecord> written = IntStream.range(0, 40).mapToObj(i -> record()).toList();
         byte[] bytes = batch(0, written, Codec.NONE).bytes();
@@ -116,8 +104,8 @@ class BatchBufferTest {
         BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
         buffer.add(List.of(new StoredBatch(0, written.size(), new byte[0], lease)), false);
 
-        List<LogRecord> read = decode(buffer.take(buffer.end(), bytes.length / 2, true, true), 0);
-        ResponseRecords rest = buffer.take(buffer.end(), 1 << 24, true, true);
+        List<LogRecord> read = decode(buffer.take(bytes.length / 2, true, true), 0);
+        ResponseRecords rest = buffer.take(1 << 24, true, true);
         assertThat(lease.isLent()).isTrue();
         lease.revoke();
         Arrays.fill(bytes, (byte) -1);
@@ -145,7 +133,7 @@ class BatchBufferTest {
             assertThat(budget.used()).isPositive();
             List<LogRecord> read = new ArrayList<>();
             while (!buffer.isEmpty()) {
-                ResponseRecords records = buffer.take(buffer.end(), limit, true, true);
+                ResponseRecords records = buffer.take(limit, true, true);
                 List<LogRecord> part = decode(records, start + read.size());
                 assertThat(part).hasSizeBetween(1, records.sizeInBytes() > limit ? 1 : written.size());
                 read.addAll(part);
@@ -181,8 +169,7 @@ class BatchBufferTest {
 
             List<List<Long>> read = new ArrayList<>();
             while (buffer.availableBytes() > 0) {
-                read.addAll(offsetsAndTimes(
-                        buffer.take(buffer.end(), 1 << random.nextInt(20), true, random.nextBoolean())));
+                read.addAll(offsetsAndTimes(buffer.take(1 << random.nextInt(20), true, random.nextBoolean())));
                 assertThat(buffer.position()).isEqualTo(read.getLast().get(0) + 1);
             }
 
@@ -230,9 +217,8 @@ class BatchBufferTest {
         buffer.add(
                 List.of(batch(0, List.of(record()), Codec.NONE), corrupt, batch(2, List.of(record()), Codec.NONE)),
                 false);
-        assertThat(decode(buffer.take(buffer.end(), 1 << 20, true, true), 0)).hasSize(1);
-        assertThatThrownBy(() -> buffer.take(buffer.end(), 1 << 20, true, true))
-                .isInstanceOf(StreamException.Corrupt.class);
+        assertThat(decode(buffer.take(1 << 20, true, true), 0)).hasSize(1);
+        assertThatThrownBy(() -> buffer.take(1 << 20, true, true)).isInstanceOf(StreamException.Corrupt.class);
         assertThat(buffer.position()).isOne();
     }
 
