@@ -52,9 +52,16 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
                 result.completeExceptionally(unsent(terminalFailure));
                 return;
             }
-            AppendRequest.Builder request = records instanceof RecordParts part
-                    ? ForwardedBatches.encode(part, options)
-                    : Messages.append(records, options);
+            AppendRequest.Builder request;
+            try {
+                request = records instanceof RecordParts part
+                        ? ForwardedBatches.encode(part, options)
+                        : Messages.append(records, options);
+            } catch (RuntimeException failure) {
+                abort(failure);
+                result.completeExceptionally(failure);
+                return;
+            }
             if (requests == null) {
                 request.setStream(target.name())
                         .setId(target.id())
@@ -68,6 +75,15 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
         return result;
     }
 
+    /** Ends the session, so that no later append is stored without the one that could not be sent. */
+    private void abort(RuntimeException cause) {
+        end(new StreamException.Unavailable(
+                Outcome.UNKNOWN, "the append session ended because an append could not be sent to " + address, cause));
+        if (requests != null) {
+            requests.onError(cause);
+        }
+    }
+
     /** An append after the end of the call was never sent, whatever has become of the earlier ones. */
     private static StreamException unsent(StreamException end) {
         return end instanceof StreamException.Unavailable unavailable
@@ -79,7 +95,11 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
 
     @Override
     public void onNext(AppendResponse response) {
-        loop.execute(() -> pending.remove().complete(Messages.result(response)));
+        loop.execute(() -> {
+            if (terminalFailure == null) {
+                pending.remove().complete(Messages.result(response));
+            }
+        });
     }
 
     /** Fails all pending appends with the same outcome, because the owner stores nothing after a failure. */

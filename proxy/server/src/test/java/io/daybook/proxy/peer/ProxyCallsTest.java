@@ -14,10 +14,13 @@ import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.Forwarder.Route;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.stream.AppendOptions;
+import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordParts;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -45,11 +48,7 @@ class ProxyCallsTest {
 
             for (CompletableFuture<?> call : cancelled) {
                 Awaiting.until("the call ends", call::isDone);
-                assertThatThrownBy(call::join)
-                        .cause()
-                        .isInstanceOfSatisfying(
-                                StreamException.Unavailable.class,
-                                failure -> assertThat(failure.outcome()).isEqualTo(Outcome.UNKNOWN));
+                assertUnavailable(call, Outcome.UNKNOWN);
             }
             Awaiting.until(
                     "both requests are reset",
@@ -74,11 +73,28 @@ class ProxyCallsTest {
             calls.cancelCalls(url(failed));
             Awaiting.until("the call ends", sent::isDone);
 
-            assertThatThrownBy(session.append(RECORDS, AppendOptions.DEFAULT)::join)
-                    .cause()
-                    .isInstanceOfSatisfying(
-                            StreamException.Unavailable.class,
-                            failure -> assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+            assertUnavailable(session.append(RECORDS, AppendOptions.DEFAULT), Outcome.NOT_APPLIED);
+        }
+    }
+
+    @Test
+    void endsASessionAtAnAppendThatCannotBeEncoded() throws Exception {
+        EncodedRecords part = EncodedRecords.encode(RECORDS, Codec.NONE);
+        RecordParts twoParts = new RecordParts(List.of(part, part), RecordParts.Standing.NEVER_RETRIED);
+        try (Server owner = startHungProxy();
+                Appends session = calls.appends(url(owner), new Target("s", 1, ""), 1)) {
+            CompletableFuture<?> earlier = session.append(RECORDS, AppendOptions.DEFAULT);
+            Awaiting.until("the call arrives", () -> received.size() == 1);
+
+            CompletableFuture<?> broken = session.append(twoParts, AppendOptions.DEFAULT);
+            CompletableFuture<?> later = session.append(RECORDS, AppendOptions.DEFAULT);
+
+            Awaiting.until("the appends end", () -> earlier.isDone() && broken.isDone() && later.isDone());
+            assertThatThrownBy(broken::join).hasMessageContaining("cannot forward 2 parts");
+            assertUnavailable(earlier, Outcome.UNKNOWN);
+            assertUnavailable(later, Outcome.NOT_APPLIED);
+            Awaiting.until(
+                    "the request is reset", () -> received.getFirst().log().isComplete());
         }
     }
 
@@ -93,6 +109,14 @@ class ProxyCallsTest {
 
             assertThat(patient.canStore(url).join()).isFalse();
         }
+    }
+
+    private static void assertUnavailable(CompletableFuture<?> call, Outcome outcome) {
+        assertThatThrownBy(call::join)
+                .cause()
+                .isInstanceOfSatisfying(
+                        StreamException.Unavailable.class,
+                        failure -> assertThat(failure.outcome()).isEqualTo(outcome));
     }
 
     /** A session has no deadline, so only a cancellation ends it. */
