@@ -10,7 +10,6 @@ import io.daybook.suite.NumberProperty;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,10 +28,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,31 +55,22 @@ final class CatchUpMemoryTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private final ArrayDeque<AutoCloseable> resources = new ArrayDeque<>();
+    @RegisterExtension
+    private final TestResources resources = new TestResources();
+
     private final LongAdder verified = new LongAdder();
     private final byte[] noise = new byte[RECORD_BYTES + RECORDS];
 
-    @AfterEach
-    void closeInReverseOrder() throws Exception {
-        while (!resources.isEmpty()) {
-            resources.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        resources.push(resource);
-        return resource;
-    }
-
     @Test
     void staysWithinTheMemoryOfBookiesAndProxy() throws Exception {
-        String metadata = own(EmbeddedBookies.start(0)).uri().toString();
+        String metadata = resources.own(EmbeddedBookies.start(0)).uri().toString();
         List<DaybookProcess> bookies = new ArrayList<>();
         for (String name : List.of("b1", "b2", "b3")) {
-            bookies.add(own(DaybookProcess.launchedBookie(BOOKIE_OPTIONS, directory.resolve(name), metadata)));
+            bookies.add(
+                    resources.own(DaybookProcess.launchedBookie(BOOKIE_OPTIONS, directory.resolve(name), metadata)));
             bookies.getLast().awaitReady();
         }
-        DaybookProcess proxy = own(DaybookProcess.start(
+        DaybookProcess proxy = resources.own(DaybookProcess.start(
                 directory.resolve("proxy.log"),
                 Map.of(DaybookProcess.HEAP, PROXY_MEMORY, DaybookProcess.DIRECT_MEMORY, PROXY_MEMORY),
                 List.of("proxy", "start", "--metadata", metadata, "--port", "0", "--set", "proxy.kafka.port=0")));
@@ -88,10 +78,11 @@ final class CatchUpMemoryTest {
         String broker = ready.replaceAll(".*kafka=(\\S+).*", "$1");
         produce(broker);
 
-        Daybook direct = own(Daybook.connect(metadata));
-        Daybook proxied = own(Daybook.connect(ready.replaceAll(".*http=(\\S+).*", "daybook://$1")));
+        Daybook direct = resources.own(Daybook.connect(metadata));
+        Daybook proxied = resources.own(Daybook.connect(ready.replaceAll(".*http=(\\S+).*", "daybook://$1")));
         long endNanos = System.nanoTime() + RUN.toNanos();
-        ExecutorService threads = own(Executors.newCachedThreadPool());
+        ExecutorService threads = Executors.newCachedThreadPool();
+        resources.own(threads::shutdownNow);
         List<Future<?>> readers = new ArrayList<>();
         for (int i = 1; i <= READERS_PER_PROTOCOL; i++) {
             String stream = TOPIC + "/" + i;

@@ -9,11 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,10 +23,10 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,22 +50,12 @@ final class KafkaApplicationsTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    @RegisterExtension
+    private final TestResources resources = new TestResources();
+
     private final List<KafkaProxyProcess> proxies = new ArrayList<>();
     private final List<KafkaApplication> applications = new ArrayList<>();
     private int produced;
-
-    @AfterEach
-    void closeInReverseOrder() throws Exception {
-        while (!resources.isEmpty()) {
-            resources.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        resources.push(resource);
-        return resource;
-    }
 
     @Test
     @Timeout(value = 12, unit = TimeUnit.MINUTES)
@@ -75,9 +63,10 @@ final class KafkaApplicationsTest {
         Map<String, Tool> programs = new TreeMap<>(
                 Map.of(SPRING, spring(), "librdkafka", librdkafka(), "kafkajs", kafkaJs(), "sarama", sarama()));
         Map<String, String> connection = startCluster();
-        Admin admin = own(admin(connection));
+        Admin admin = resources.own(admin(connection));
         for (Map.Entry<String, Tool> program : programs.entrySet()) {
-            applications.add(own(new KafkaApplication(program.getKey(), program.getValue(), connection, directory)));
+            applications.add(
+                    resources.own(new KafkaApplication(program.getKey(), program.getValue(), connection, directory)));
         }
 
         declare("create", 6, "max.message.bytes=10485760,min.insync.replicas=2,retention.ms=3600000");
@@ -148,7 +137,7 @@ final class KafkaApplicationsTest {
 
     /** Starts the bookies and the proxies, and returns the environment with which an application connects. */
     private Map<String, String> startCluster() throws Exception {
-        String metadata = own(EmbeddedBookies.start(3)).uri().toString();
+        String metadata = resources.own(EmbeddedBookies.start(3)).uri().toString();
         String authority = path("tls/authority.pem");
         String key = path("tokens.key");
         daybook("access", "key", key);
@@ -156,7 +145,7 @@ final class KafkaApplicationsTest {
         daybook("access", "allow", "app", "--to", permissions, "--metadata", metadata);
         for (String name : List.of("p1", "p2", "p3")) {
             daybook("tls", "init", path("tls"), "proxy/" + name + "@127.0.0.1");
-            proxies.add(own(new KafkaProxyProcess(
+            proxies.add(resources.own(new KafkaProxyProcess(
                     directory.resolve(name + ".log"),
                     metadata,
                     "proxy.tls.certificate=" + path("tls/proxy-" + name + ".pem"),

@@ -14,10 +14,8 @@ import io.netty.util.ResourceLeakDetector;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -34,10 +32,10 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Node;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -72,24 +70,14 @@ final class KafkaFailoverTest {
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
+    @RegisterExtension
+    private final TestResources resources = new TestResources();
+
     private final CompletableFuture<String> firstProblem = new CompletableFuture<>();
     private final List<KafkaGroupLoad> groups = new ArrayList<>();
     private final Map<String, Progress> operations = new LinkedHashMap<>();
     // For each fault and operation, the longest pause after each occurrence of the fault.
     private final Map<Fault, Map<String, List<Duration>>> pauses = new TreeMap<>();
-
-    @AfterEach
-    void closeInReverseOrder() throws Exception {
-        while (!resources.isEmpty()) {
-            resources.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        resources.push(resource);
-        return resource;
-    }
 
     @Test
     @Tag("kafka")
@@ -116,14 +104,14 @@ final class KafkaFailoverTest {
         Logger clientLog = (Logger) LoggerFactory.getLogger("org.apache.kafka");
         Level level = clientLog.getLevel();
         clientLog.setLevel(Level.ERROR);
-        resources.push(() -> clientLog.setLevel(level));
-        String metadata = own(EmbeddedBookies.start(3)).uri().toString();
+        resources.own(() -> clientLog.setLevel(level));
+        String metadata = resources.own(EmbeddedBookies.start(3)).uri().toString();
         List<KafkaProxyProcess> proxies = new ArrayList<>();
         for (int i = 0; i < PROXIES; i++) {
-            proxies.add(own(new KafkaProxyProcess(directory.resolve("proxy-" + i + ".log"), metadata)));
+            proxies.add(resources.own(new KafkaProxyProcess(directory.resolve("proxy-" + i + ".log"), metadata)));
         }
         String bootstrap = proxies.stream().map(KafkaProxyProcess::kafkaAddress).collect(Collectors.joining(","));
-        Admin admin = own(Admin.create(Map.of("bootstrap.servers", bootstrap)));
+        Admin admin = resources.own(Admin.create(Map.of("bootstrap.servers", bootstrap)));
         KafkaProducerLoad producer = startClients(admin, bootstrap);
         awaitResumed();
 
@@ -144,11 +132,12 @@ final class KafkaFailoverTest {
         admin.createTopics(List.of(new NewTopic(TOPIC, Optional.of(PARTITIONS), Optional.empty())))
                 .all()
                 .get();
-        KafkaProducerLoad producer = own(new KafkaProducerLoad(bootstrap, TOPIC, PARTITIONS, firstProblem::complete));
+        KafkaProducerLoad producer =
+                resources.own(new KafkaProducerLoad(bootstrap, TOPIC, PARTITIONS, firstProblem::complete));
         operations.put("produce", producer.progress);
         for (String protocol : List.of("classic", "consumer")) {
-            KafkaGroupLoad group =
-                    own(new KafkaGroupLoad(bootstrap, admin, TOPIC, PARTITIONS, protocol, firstProblem::complete));
+            KafkaGroupLoad group = resources.own(
+                    new KafkaGroupLoad(bootstrap, admin, TOPIC, PARTITIONS, protocol, firstProblem::complete));
             groups.add(group);
             operations.put("commit (%s)".formatted(protocol), group.commits);
             operations.put("poll (%s)".formatted(protocol), group.deliveries);

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -50,6 +49,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,22 +73,16 @@ final class KafkaLargeRequestsTest {
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    private final ArrayDeque<AutoCloseable> resources = new ArrayDeque<>();
+    @RegisterExtension
+    private final TestResources resources = new TestResources();
+
     private final Map<String, Object> clientSettings = new HashMap<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private SocketFactory sockets = SocketFactory.getDefault();
 
     @AfterEach
-    void closeInReverseOrder() throws Exception {
+    void stopThreads() {
         threads.shutdown();
-        while (!resources.isEmpty()) {
-            resources.pop().close();
-        }
-    }
-
-    private <T extends AutoCloseable> T own(T resource) {
-        resources.push(resource);
-        return resource;
     }
 
     // Few senders use TLS, because encryption is slow without the optimizing compiler, which tests turn off.
@@ -99,7 +93,7 @@ final class KafkaLargeRequestsTest {
         DaybookProcess proxy = startProxy(heap, tls);
         HostPort address = HostPort.parse(proxy.awaitReady().replaceAll(".*kafka=(\\S+).*", "$1"));
         clientSettings.put("bootstrap.servers", address.toString());
-        Admin admin = own(Admin.create(clientSettings));
+        Admin admin = resources.own(Admin.create(clientSettings));
         admin.createTopics(List.of(new NewTopic("large", PARTITIONS, (short) 1), new NewTopic("small", 1, (short) 1)))
                 .all()
                 .get();
@@ -118,7 +112,8 @@ final class KafkaLargeRequestsTest {
             responses.add(threads.submit(() -> completeRequest(socket, request, 0)));
         }
         clientSettings.putAll(Map.of("retries", 0, "enable.idempotence", false, "linger.ms", 100));
-        var other = own(new KafkaProducer<>(clientSettings, new ByteArraySerializer(), new ByteArraySerializer()));
+        var other = resources.own(
+                new KafkaProducer<>(clientSettings, new ByteArraySerializer(), new ByteArraySerializer()));
         Socket slow = beginRequest(address, request);
         int slowPosition = 0;
         int served = 0;
@@ -151,7 +146,7 @@ final class KafkaLargeRequestsTest {
     private DaybookProcess startProxy(String heap, boolean tls) throws Exception {
         // Use the cheap level of leak detection, because the bookies store thousands of entries.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
-        String metadata = own(EmbeddedBookies.start(3)).uri().toString();
+        String metadata = resources.own(EmbeddedBookies.start(3)).uri().toString();
         List<String> arguments = new ArrayList<>(
                 List.of("proxy", "start", "--metadata", metadata, "--port", "0", "--set", "proxy.kafka.port=0"));
         if (tls) {
@@ -172,7 +167,7 @@ final class KafkaLargeRequestsTest {
             sockets = trusting.context().getSocketFactory();
         }
         // The launcher leaves the limit for direct memory at its default, which is the size of the heap.
-        return own(DaybookProcess.start(
+        return resources.own(DaybookProcess.start(
                 directory.resolve("proxy.log"),
                 Map.of(DaybookProcess.HEAP, heap, DaybookProcess.DIRECT_MEMORY, heap),
                 arguments));
@@ -203,7 +198,7 @@ final class KafkaLargeRequestsTest {
     }
 
     private Socket beginRequest(HostPort address, byte[] request) throws IOException {
-        Socket socket = own(sockets.createSocket(address.host(), address.port()));
+        Socket socket = resources.own(sockets.createSocket(address.host(), address.port()));
         socket.getOutputStream()
                 .write(ByteBuffer.allocate(Integer.BYTES).putInt(request.length).array());
         return socket;
