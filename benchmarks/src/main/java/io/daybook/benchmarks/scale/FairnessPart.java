@@ -24,6 +24,7 @@ final class FairnessPart {
     private static final Duration QUIET_INTERVAL = Duration.ofMillis(200);
     // The time after the start of the greedy clients that is reported separately.
     private static final Duration ONSET = Duration.ofSeconds(5);
+    private static final int NEW_PROXY_WARMUPS = 4;
     private static final int GREEDY_CLIENTS = 128;
     private static final int GREEDY_RECORD_BYTES = 8 << 10;
     private static final String RATE_LIMIT = "proxy.stream-rate=16KiB";
@@ -55,6 +56,7 @@ final class FairnessPart {
         fleet.forEach(
                 "writing a history", List.of(history), (stream, client) -> stream.append(client, HISTORY_RECORDS - 1));
 
+        warmUpNewProxies(fleet);
         compare(fleet, "readers", readers(fleet));
         // An event stream ends only at the end of a sealed stream.
         fleet.forEach("sealing the history", List.of(history), VerifiedStream::seal);
@@ -62,6 +64,7 @@ final class FairnessPart {
         compare(fleet, "writers", writers(fleet));
         System.err.println("restarting the proxies with " + RATE_LIMIT);
         cluster.restartProxies(RATE_LIMIT);
+        warmUpNewProxies(fleet);
         compare(fleet, "writers over their limit", writers(fleet));
 
         report.addLimited(
@@ -71,6 +74,17 @@ final class FairnessPart {
                 0,
                 "%d refusals of the greedy clients".formatted(fleet.refusals()));
         fleet.forEach("reading back", all, VerifiedStream::readBack);
+    }
+
+    /** JIT compilers that are still at work would inflate the baseline, and so lower the ratio. */
+    private void warmUpNewProxies(ClientFleet fleet) {
+        List<ClientConnection> clients =
+                IntStream.range(0, QUIET_CLIENTS).mapToObj(fleet::client).toList();
+        Histogram discarded = Latencies.histogram();
+        fleet.run(
+                "warming up the proxies",
+                quiet(clients, Duration.ZERO, due -> discarded),
+                plan.warmup().multipliedBy(NEW_PROXY_WARMUPS));
     }
 
     private List<PacedClient> readers(ClientFleet fleet) {
