@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -92,6 +93,17 @@ final class ScaleCluster implements AutoCloseable {
             counts.add(figure(ServerProbes.metrics(proxy.admin()), "daybook_proxy_streams_owned"));
         }
         return counts;
+    }
+
+    /** Returns the seconds since the active janitor's last scan for its metrics, or nothing if no janitor is active. */
+    OptionalLong janitorScanAgeSeconds() throws IOException {
+        for (RunningProxy proxy : proxies) {
+            String metrics = ServerProbes.metrics(proxy.admin());
+            if (figure(metrics, "daybook_janitor_active") == 1) {
+                return OptionalLong.of(figure(metrics, "daybook_janitor_scan_age_seconds"));
+            }
+        }
+        return OptionalLong.empty();
     }
 
     /** Measures the cluster's footprint, which causes a full garbage collection in each proxy. */

@@ -20,6 +20,7 @@ final class StreamCountParts {
 
     private static final Duration APPEND_INTERVAL = Duration.ofMillis(500);
     private static final Duration RELEASE_WAIT_MAX = Duration.ofMinutes(15);
+    private static final Duration SCAN_WAIT_MAX = Duration.ofMinutes(25);
     private static final Duration RELEASE_CHECK_INTERVAL = Duration.ofSeconds(15);
     private static final int CREATES_PER_SECOND = 10;
     private static final int ACTIVE_STREAMS_MAX = 1000;
@@ -144,7 +145,7 @@ final class StreamCountParts {
                 "%d ms in %d s".formatted(cpu.toMillis(), Math.round(seconds)));
     }
 
-    /** Waits until the proxies have released their streams, and describes the load until then. A short run does not wait. */
+    /** Waits until the streams are released and scanned, and describes the load meanwhile. A short run does not wait. */
     private String awaitRelease(ClientFleet fleet) throws IOException {
         long owned = ownedStreams();
         if (streams.size() < STREAMS_TARGET) {
@@ -155,12 +156,22 @@ final class StreamCountParts {
         for (long left = owned; left > 0 && secondsSince(start) < RELEASE_WAIT_MAX.toSeconds(); left = ownedStreams()) {
             fleet.pause("waiting for the release of %d streams".formatted(left), RELEASE_CHECK_INTERVAL);
         }
+        awaitMetricsScan(fleet);
         double seconds = secondsSince(start);
-        return "before that, %d per second for %d s while %d streams were released"
+        return "before that, %d per second for %d s while %d streams were released and scanned"
                 .formatted(
                         Math.round((cluster.zooKeeperRequests() - requestsBefore) / seconds),
                         Math.round(seconds),
                         owned - ownedStreams());
+    }
+
+    /** Waits for the end of the janitor's next scan for its metrics, which reads the released streams again. */
+    private void awaitMetricsScan(ClientFleet fleet) throws IOException {
+        long start = clock.nanos();
+        do {
+            fleet.pause("waiting for the janitor's scan", RELEASE_CHECK_INTERVAL);
+        } while (cluster.janitorScanAgeSeconds().orElse(Long.MAX_VALUE) >= secondsSince(start)
+                && secondsSince(start) < SCAN_WAIT_MAX.toSeconds());
     }
 
     private long ownedStreams() throws IOException {
