@@ -7,9 +7,11 @@ import io.daybook.benchmarks.peer.PeerTarget;
 import io.daybook.benchmarks.peer.PeerTask;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.distributedlog.DistributedLogConfiguration;
 import org.apache.distributedlog.LogRecord;
@@ -68,8 +70,7 @@ public final class DistributedLogAdapter extends PeerTarget {
                 long last = log.getLastTxId();
                 AsyncLogReader reader = log.openAsyncLogReader(first + 1).get();
                 for (long read = first; read < last; ) {
-                    for (LogRecord record :
-                            reader.readBulk(READ_RECORDS_MAX).get(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                    for (LogRecord record : nextRecords(reader)) {
                         read = record.getTransactionId();
                         sink.record(read - 1, ByteBuffer.wrap(record.getPayload()));
                     }
@@ -78,6 +79,15 @@ public final class DistributedLogAdapter extends PeerTarget {
             }
             return null;
         });
+    }
+
+    private static List<? extends LogRecord> nextRecords(AsyncLogReader reader) throws Exception {
+        try {
+            return reader.readBulk(READ_RECORDS_MAX).get(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException stalled) {
+            throw new TimeoutException("DistributedLog's reader delivered no record of %s for %d s; repeat the run"
+                    .formatted(reader.getStreamName(), READ_TIMEOUT_SECONDS));
+        }
     }
 
     @Override
