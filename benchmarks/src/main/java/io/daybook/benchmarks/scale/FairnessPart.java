@@ -78,13 +78,16 @@ final class FairnessPart {
 
     /** JIT compilers that are still at work would inflate the baseline, and so lower the ratio. */
     private void warmUpNewProxies(ClientFleet fleet) {
-        List<ClientConnection> clients =
-                IntStream.range(0, QUIET_CLIENTS).mapToObj(fleet::client).toList();
-        Histogram discarded = Latencies.histogram();
-        fleet.run(
-                "warming up the proxies",
-                quiet(clients, Duration.ZERO, due -> discarded),
-                plan.warmup().multipliedBy(NEW_PROXY_WARMUPS));
+        // The refusals of the shared fleet are reported as those of the greedy clients.
+        try (ClientFleet own = fleet.separate()) {
+            List<ClientConnection> clients =
+                    IntStream.range(0, QUIET_CLIENTS).mapToObj(own::client).toList();
+            Histogram discarded = Latencies.histogram();
+            own.run(
+                    "warming up the proxies",
+                    quiet(clients, Duration.ZERO, due -> discarded),
+                    plan.warmup().multipliedBy(NEW_PROXY_WARMUPS));
+        }
     }
 
     private List<PacedClient> readers(ClientFleet fleet) {

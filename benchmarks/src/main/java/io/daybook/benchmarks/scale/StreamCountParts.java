@@ -165,13 +165,16 @@ final class StreamCountParts {
                         owned - ownedStreams());
     }
 
-    /** Waits for the end of the janitor's next scan for its metrics, which reads the released streams again. */
+    /** Waits until a scan for the janitor's metrics ends. The pause after it is three times as long as the scan. */
     private void awaitMetricsScan(ClientFleet fleet) throws IOException {
         long start = clock.nanos();
         do {
+            if (secondsSince(start) >= SCAN_WAIT_MAX.toSeconds()) {
+                throw new IOException("no janitor finished a scan for its metrics in %d minutes; see the proxies' logs"
+                        .formatted(SCAN_WAIT_MAX.toMinutes()));
+            }
             fleet.pause("waiting for the janitor's scan", RELEASE_CHECK_INTERVAL);
-        } while (cluster.janitorScanAgeSeconds().orElse(Long.MAX_VALUE) >= secondsSince(start)
-                && secondsSince(start) < SCAN_WAIT_MAX.toSeconds());
+        } while (cluster.janitorScanAgeSeconds().orElse(Long.MAX_VALUE) >= secondsSince(start));
     }
 
     private long ownedStreams() throws IOException {
