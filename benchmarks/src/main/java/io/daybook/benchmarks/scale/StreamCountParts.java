@@ -20,7 +20,8 @@ final class StreamCountParts {
 
     private static final Duration APPEND_INTERVAL = Duration.ofMillis(500);
     private static final Duration RELEASE_WAIT_MAX = Duration.ofMinutes(15);
-    private static final Duration SCAN_WAIT_MAX = Duration.ofMinutes(25);
+    private static final Duration SCAN_WAIT_BASE = Duration.ofMinutes(15);
+    private static final Duration SCAN_WAIT_PER_STREAM = Duration.ofMillis(10);
     private static final Duration RELEASE_CHECK_INTERVAL = Duration.ofSeconds(15);
     private static final int CREATES_PER_SECOND = 10;
     private static final int ACTIVE_STREAMS_MAX = 1000;
@@ -145,7 +146,7 @@ final class StreamCountParts {
                 "%d ms in %d s".formatted(cpu.toMillis(), Math.round(seconds)));
     }
 
-    /** Waits until the streams are released and scanned, and describes the load meanwhile. A short run does not wait. */
+    /** Waits for the release of the streams and a scan, and describes the load meanwhile. A short run does not wait. */
     private String awaitRelease(ClientFleet fleet) throws IOException {
         long owned = ownedStreams();
         if (streams.size() < STREAMS_TARGET) {
@@ -158,20 +159,21 @@ final class StreamCountParts {
         }
         awaitMetricsScan(fleet);
         double seconds = secondsSince(start);
-        return "before that, %d per second for %d s while %d streams were released and scanned"
+        return "before that, %d per second for %d s, until %d streams were released and a scan had ended"
                 .formatted(
                         Math.round((cluster.zooKeeperRequests() - requestsBefore) / seconds),
                         Math.round(seconds),
                         owned - ownedStreams());
     }
 
-    /** Waits until a scan for the janitor's metrics ends. The pause after it is three times as long as the scan. */
+    /** Waits until a scan for the janitor's metrics ends. The janitor pauses for minutes after a scan of this size. */
     private void awaitMetricsScan(ClientFleet fleet) throws IOException {
+        Duration waitMax = SCAN_WAIT_BASE.plus(SCAN_WAIT_PER_STREAM.multipliedBy(streams.size()));
         long start = clock.nanos();
         do {
-            if (secondsSince(start) >= SCAN_WAIT_MAX.toSeconds()) {
+            if (secondsSince(start) >= waitMax.toSeconds()) {
                 throw new IOException("no janitor finished a scan for its metrics in %d minutes; see the proxies' logs"
-                        .formatted(SCAN_WAIT_MAX.toMinutes()));
+                        .formatted(waitMax.toMinutes()));
             }
             fleet.pause("waiting for the janitor's scan", RELEASE_CHECK_INTERVAL);
         } while (cluster.janitorScanAgeSeconds().orElse(Long.MAX_VALUE) >= secondsSince(start));
