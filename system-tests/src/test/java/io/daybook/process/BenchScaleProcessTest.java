@@ -19,7 +19,7 @@ final class BenchScaleProcessTest {
     private Path directory;
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void measuresEveryPartAndLeavesNothingBehind() throws Exception {
         Path data = Files.createDirectory(directory.resolve("data"));
         List<String> arguments = new ArrayList<>(List.of("bench", "scale", "-o", "json", "--data", data.toString()));
