@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,6 +19,16 @@ final class BenchScaleProcessTest {
     @TempDir
     private Path directory;
 
+    private DaybookProcess scale;
+
+    /** After a timeout, the test's thread is still blocked in a read of the output, and cannot stop the process. */
+    @AfterEach
+    void stop() throws InterruptedException {
+        if (scale != null) {
+            scale.close();
+        }
+    }
+
     @Test
     @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void measuresEveryPartAndLeavesNothingBehind() throws Exception {
@@ -26,13 +37,10 @@ final class BenchScaleProcessTest {
         arguments.addAll(List.of("--streams", "200", "--clients", "100", "--partitions", "20", "--segments", "40"));
         arguments.addAll(List.of("--warmup", "1s", "--duration", "2s", "--settle", "2s"));
 
-        List<String> lines;
-        try (DaybookProcess scale = DaybookProcess.start(directory.resolve("errors"), arguments)) {
-            lines = scale.output().lines().toList();
+        scale = DaybookProcess.start(directory.resolve("errors"), arguments);
+        List<String> lines = scale.output().lines().toList();
 
-            assertThat(scale.exitCode()).as(scale.errors()).isZero();
-        }
-
+        assertThat(scale.exitCode()).as(scale.errors()).isZero();
         for (String part : List.of("streams", "latency", "idle", "clients", "kafka", "read", "fairness", "balance")) {
             assertThat(lines).anyMatch(line -> line.startsWith("{\"part\":\"" + part + "\""), part);
         }
