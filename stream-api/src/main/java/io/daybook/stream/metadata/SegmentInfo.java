@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param copy the id of the segment's copy in the archive, or null
  * @param evicted whether the ledger has been given up for deletion; {@code ledger} then only identifies the content.
  *     The records are read from {@code copy}, which is null only if the segment is lost or truncated.
+ * @param lossAccepted whether the segment is lost, and an operator has accepted that loss for readers
  * @hidden
  */
 @Internal
@@ -55,7 +56,8 @@ public record SegmentInfo(
         long maxEventTime,
         Lineage lineage,
         @Nullable String copy,
-        boolean evicted) {
+        boolean evicted,
+        boolean lossAccepted) {
 
     /** The value of an offset or entry id that is not known yet. */
     public static final long UNKNOWN = -1;
@@ -69,6 +71,54 @@ public record SegmentInfo(
                 startOffset);
         Check.argument((endOffset >= 0) == state.ended(), "segment %s is %s but ends at %s", seq, state, endOffset);
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
+        // A release that does not know the field keeps it when it replaces a lost segment.
+        lossAccepted &= state == State.LOST;
+    }
+
+    /** Creates a segment without an accepted loss. */
+    public SegmentInfo(
+            long seq,
+            LedgerId ledger,
+            long epoch,
+            State state,
+            long startOffset,
+            long endOffset,
+            long lastEntry,
+            long bytes,
+            long startTimestamp,
+            long maxTimestamp,
+            long maxTxid,
+            long createdMillis,
+            long closedMillis,
+            boolean closedByRecovery,
+            long appendedByMillis,
+            long controlBytes,
+            long maxEventTime,
+            Lineage lineage,
+            @Nullable String copy,
+            boolean evicted) {
+        this(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                appendedByMillis,
+                controlBytes,
+                maxEventTime,
+                lineage,
+                copy,
+                evicted,
+                false);
     }
 
     /** Creates a segment without an append time, control bytes or event times. */
@@ -220,7 +270,34 @@ public record SegmentInfo(
                 maxEventTime,
                 nextLineage,
                 nextCopy,
-                nextEvicted);
+                nextEvicted,
+                lossAccepted);
+    }
+
+    /** Returns this lost segment with its loss accepted. */
+    public SegmentInfo withLossAccepted() {
+        return new SegmentInfo(
+                seq,
+                ledger,
+                epoch,
+                state,
+                startOffset,
+                endOffset,
+                lastEntry,
+                bytes,
+                startTimestamp,
+                maxTimestamp,
+                maxTxid,
+                createdMillis,
+                closedMillis,
+                closedByRecovery,
+                appendedByMillis,
+                controlBytes,
+                maxEventTime,
+                lineage,
+                copy,
+                evicted,
+                true);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */

@@ -311,7 +311,8 @@ public final class StreamMetadataFormat {
                         descriptor.hasFirstTombstone() ? descriptor.getFirstTombstone() : Lineage.NO_TOMBSTONE,
                         descriptor.getLedgerCreatedMs()),
                 descriptor.getCopy().isEmpty() ? null : descriptor.getCopy(),
-                descriptor.getLocation() == SegmentLocation.EVICTED);
+                descriptor.getLocation() == SegmentLocation.EVICTED,
+                descriptor.getLossAccepted());
     }
 
     /** Encodes a segment. Preserves the unknown fields of {@code stored}. */
@@ -343,6 +344,7 @@ public final class StreamMetadataFormat {
                 .setLedgerCreatedMs(segment.lineage().ledgerCreatedMillis())
                 .setCopy(Objects.requireNonNullElse(segment.copy(), ""))
                 .setLocation(segment.evicted() ? SegmentLocation.EVICTED : SegmentLocation.LEDGER)
+                .setLossAccepted(segment.lossAccepted())
                 .clearFirstTombstone();
         if (segment.lineage().firstTombstone() != Lineage.NO_TOMBSTONE) {
             builder.setFirstTombstone(segment.lineage().firstTombstone());
