@@ -401,12 +401,16 @@ public final class StreamMetadataFormat {
             ArchiveSettings.Builder settings = builder.getArchiveBuilder()
                     .setEnabled(archive.enabled())
                     .clearKeepLocalMs()
-                    .clearKeepLocalBytes();
+                    .clearKeepLocalBytes()
+                    .clearExposureMaxMs();
             if (archive.keepLocal() != null) {
                 settings.setKeepLocalMs(archive.keepLocal().toMillis());
             }
             if (archive.keepLocalSize() != null) {
                 settings.setKeepLocalBytes(archive.keepLocalSize().bytes());
+            }
+            if (archive.exposureMax() != null) {
+                settings.setExposureMaxMs(archive.exposureMax().toMillis());
             }
         }
         return builder.build();
@@ -457,7 +461,8 @@ public final class StreamMetadataFormat {
         return new ArchivePolicy(
                 stored.getEnabled(),
                 stored.hasKeepLocalMs() ? Duration.ofMillis(stored.getKeepLocalMs()) : null,
-                stored.hasKeepLocalBytes() ? DataSize.bytes(stored.getKeepLocalBytes()) : null);
+                stored.hasKeepLocalBytes() ? DataSize.bytes(stored.getKeepLocalBytes()) : null,
+                stored.hasExposureMaxMs() ? Duration.ofMillis(stored.getExposureMaxMs()) : null);
     }
 
     private static CompactionPolicy compaction(CompactionSettings stored) {

@@ -7,7 +7,8 @@ import java.time.Duration;
 
 /**
  * The size and age at which a segment rolls. Retention deletes whole segments, so a segment also rolls at a quarter of
- * each retention limit, and of the maximum compaction lag.
+ * each retention limit, and of the maximum compaction lag. Only closed segments are archived, so it also rolls at half
+ * of the maximum exposure.
  *
  * @param bytes the limit for all stored bytes
  * @param recordBytes the limit for the bytes of batches with records, which are the bytes that retention counts
@@ -33,6 +34,10 @@ record RollLimits(long bytes, long recordBytes, long recordBytesDelayNanos, long
         Duration lagMax = config.compaction().lagMax();
         if (config.compaction().enabled() && !lagMax.isZero()) {
             ageNanos = Math.min(ageNanos, Math.max(ageMinNanos, lagMax.toNanos() / SEGMENTS_PER_LIMIT));
+        }
+        Duration exposureMax = config.archive().exposureMax();
+        if (config.archive().enabled() && exposureMax != null) {
+            ageNanos = Math.min(ageNanos, Math.max(ageMinNanos, exposureMax.toNanos() / 2));
         }
         long size = retention.sizeMax().bytes();
         if (size == 0 && retention.unread() && retention.limited()) {
